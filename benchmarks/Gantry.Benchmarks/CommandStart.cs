@@ -87,9 +87,9 @@ internal static class CommandStart
 
         """));
 
-    private static double MedianOf(IEnumerable<TimeSpan> samples) => Samples.Median(samples.Select(s => s.TotalMilliseconds));
+    public static double MedianOf(IEnumerable<TimeSpan> samples) => Samples.Median(samples.Select(s => s.TotalMilliseconds));
 
-    private static async Task StartAsync(string binary, string[] arguments, CancellationToken ct)
+    public static async Task StartAsync(string binary, string[] arguments, CancellationToken ct)
     {
         using var process = Process.Start(new ProcessStartInfo(binary, arguments) { RedirectStandardOutput = true })!;
         await process.StandardOutput.ReadToEndAsync(ct);

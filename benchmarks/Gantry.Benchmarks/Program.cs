@@ -17,6 +17,7 @@ Benchmark[] all =
     IngressSpeed.Benchmark,
     DnsSpeed.Benchmark,
     DeploySpeed.Benchmark,
+    BaselineComparison.Benchmark,
     ReleaseSpeed.Benchmark,
     IdleMemory.Benchmark,
     OpenPages.Benchmark,

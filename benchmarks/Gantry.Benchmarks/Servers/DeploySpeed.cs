@@ -21,7 +21,7 @@ internal static class DeploySpeed
         var one = await PairsAsync(rounds: 40, replicas: 1);
         return
         [
-            new Figure("20 replicas", Ratio(twenty), Bound.AtMost, 1.10, "×"),
+            new Figure("20 replicas", Ratio(twenty), Bound.AtMost, 1.08, "×"),
             new Figure("60 replicas", Ratio(sixty), Bound.AtMost, 1.05, "×"),
             new Figure("one container, more than create and start", Samples.Median(one.Select(p => (p.Ours - p.Floor).TotalMilliseconds)), Bound.AtMost, 30, "ms"),
         ];
