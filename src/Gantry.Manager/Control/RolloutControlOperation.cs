@@ -1,5 +1,4 @@
 using Gantry.Manager.State;
-using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -23,14 +22,12 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
         if (deployment.State != DeploymentState.Running)
             return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has already {WordOf(deployment.State)}. To return to an earlier version: gantry stack rollback {deployment.Stack}");
 
-        var updating = tx.State.ServicesOf(deployment.Stack)
-            .Where(s => s is { Rollout: not null, IsRemoved: false } && (deployment.Service is null || deployment.Service == s.Name))
-            .ToList();
-        var changed = updating.Where(service => Change(tx, service, action, actor, now)).Select(s => s.Name).ToList();
+        var changed = tx.State.ServicesOf(deployment.Stack).Where(s => (deployment.Service is null || deployment.Service == s.Name) && tx.Allows(s, action)).ToList();
         if (changed.Count == 0)
             return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has no update to {WordOf(action)}{(action == RolloutAction.Promote ? ": only a canary that has reached a step is promoted" : "")}.");
 
-        tx.AddEvent(new ClusterEvent(now, TypeOf(action), $"{actor} {WordOf(action)}{(WordOf(action)[^1] == 'e' ? "d" : "ed")} the update of {string.Join(", ", changed)} in {deployment.Stack}.")
+        changed.ForEach(service => Change(tx, service, action, actor, now));
+        tx.AddEvent(new ClusterEvent(now, TypeOf(action), $"{actor} {WordOf(action)}{(WordOf(action)[^1] == 'e' ? "d" : "ed")} the update of {string.Join(", ", changed.Select(s => s.Name))} in {deployment.Stack}.")
         {
             Stack = deployment.Stack,
             Service = deployment.Service,
@@ -40,25 +37,15 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
         return new ObjectChangeOutcome<Deployment>.Succeeded(deployment);
     }
 
-    private static bool Change(Transaction tx, Service service, RolloutAction action, Actor actor, DateTimeOffset now)
+    private static void Change(Transaction tx, Service service, RolloutAction action, Actor actor, DateTimeOffset now)
     {
-        if (action == RolloutAction.Abort)
-        {
-            if (service.IsRollingBack || tx.LastWorking(service) is not { } earlier)
-                return false;
-            tx.RollBack(service, earlier, $"{actor} aborted the update.", now);
-            return true;
-        }
-
         var rollout = service.Rollout!;
-        var mayPromote = rollout.StepReachedAt is not null && rollout.StepsDone < service.Release.Steps.Count;
-        var next = action == RolloutAction.Promote && mayPromote ? rollout with { StepsDone = rollout.StepsDone + 1, StepReachedAt = null }
-            : action == RolloutAction.Promote ? rollout
-            : rollout with { IsPaused = action == RolloutAction.Pause };
-        if (next == rollout)
-            return false;
-        tx.Put(service with { Rollout = next });
-        return true;
+        if (action == RolloutAction.Abort)
+            tx.RollBack(service, tx.LastWorking(service)!, $"{actor} aborted the update.", now);
+        else if (action == RolloutAction.Promote)
+            tx.Put(service with { Rollout = rollout with { StepsDone = rollout.StepsDone + 1, StepReachedAt = null } });
+        else
+            tx.Put(service with { Rollout = rollout with { IsPaused = action == RolloutAction.Pause } });
     }
 
     private static string WordOf(RolloutAction action) => action.ToString().ToLowerInvariant();

@@ -1,3 +1,4 @@
+using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -20,6 +21,16 @@ internal static class ServiceRollbackExtensions
                 .MaxBy(t => (t.Revision == service.Rollout?.FromRevision, t.CreatedAt));
             return worked is null ? null : tx.State.FindRevision(service.Id, worked.Revision);
         }
+
+        /// <summary>Whether the action would change the update of the service. False while it has none.</summary>
+        public bool Allows(Service service, RolloutAction action) => service is { Rollout: { } rollout, IsRemoved: false } && action switch
+        {
+            RolloutAction.Pause => !rollout.IsPaused && !service.IsRollingBack,
+            RolloutAction.Resume => rollout.IsPaused,
+            RolloutAction.Promote => rollout.StepReachedAt is not null && rollout.StepsDone < service.Release.Steps.Count,
+            RolloutAction.Abort => !service.IsRollingBack && tx.LastWorking(service) is not null,
+            RolloutAction.Unrecognized or _ => false,
+        };
 
         /// <summary>Tasks of the revision that still run are left alone. A number of replicas set by a user is kept.</summary>
         /// <param name="reason">Why, for people.</param>

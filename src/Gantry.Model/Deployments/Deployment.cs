@@ -34,7 +34,13 @@ public sealed record Deployment(
     /// <summary>Overrides by <c>scale</c> and <c>update</c> that this deploy replaced with the file's values, for people.</summary>
     public IReadOnlyList<string> ReplacedOverrides { get; init => field = value ?? []; } = [];
 
-    /// <summary>How its tasks failed: the first ten.</summary>
+    /// <summary>What a user can ask of it now; nothing once it has finished.</summary>
+    public IReadOnlyList<RolloutAction> AllowedActions { get; init => field = value ?? []; } = [];
+
+    /// <summary>What had become of each task that it created when it finished: the first 500. Empty while it runs.</summary>
+    public IReadOnlyList<TaskOutcome> Tasks { get; init => field = value ?? []; } = [];
+
+    /// <summary>How its tasks failed: the first 100.</summary>
     public IReadOnlyList<TaskFailure> Failures { get; init => field = value ?? []; } = [];
 
     /// <summary>Settings of its tasks that engines accepted but ignore, for people.</summary>
@@ -91,6 +97,13 @@ public sealed record ServiceDeploymentProgress(string Service, DeploymentState S
     public bool NeedsUser { get; init; }
 }
 
+/// <summary>What became of one task of a deployment. If it failed, <see cref="Deployment.Failures"/> says how.</summary>
+/// <param name="Task">Its name, for example <c>shop_web.1</c>.</param>
+/// <param name="Node">Null if it never had one.</param>
+/// <param name="State">As <c>gantry ps</c> shows it, for example <c>running</c>, <c>failed</c> or <c>shutdown</c>.</param>
+/// <param name="ReadyAfterSeconds">From its creation until it was in service; null if it never was.</param>
+public sealed record TaskOutcome(TaskId TaskId, string Task, string? Node, string State, double? ReadyAfterSeconds);
+
 /// <summary>How one task of a deployment failed.</summary>
 /// <param name="Task">Its name, for example <c>shop_web.1</c>.</param>
 /// <param name="Node">Null if it never had one.</param>
@@ -120,4 +133,19 @@ public enum TaskFailurePhase
     Start,
     HealthCheck,
     Run,
+}
+
+/// <summary>What a user asks of an update that is in progress.</summary>
+[JsonConverter(typeof(TolerantEnumConverter<RolloutAction>))]
+public enum RolloutAction
+{
+    Unrecognized = -1,
+    Pause,
+    Resume,
+
+    /// <summary>Lets a canary release go on to its next step.</summary>
+    Promote,
+
+    /// <summary>Restores the version from before.</summary>
+    Abort,
 }

@@ -199,12 +199,14 @@ public sealed class PageActionTests
         Assert.Equal(0, await Button("Resume").CountAsync());
         await Button("Promote").ClickAsync();
         await Page.GetByText("canary at 100 %, continues after 600 s").WaitForAsync();
+        await Button("Promote").WaitForAsync();
         await Button("Pause").ClickAsync();
         await Button("Resume").ClickAsync();
         await Button("Pause").WaitForAsync();
         await Button("Abort and roll back").ClickAsync();
         await State("failed").WaitForAsync();
         await Page.GetByText("ana aborted the update").First.WaitForAsync();
+        await Page.GetByText("Tasks when it finished").WaitForAsync();
     }
 
     private async Task UseHistoryAndEditorAsync()

@@ -127,6 +127,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         ["show", "names"] => Names(),
         ["show", "networks"] => Networks(),
         ["show", "deployments"] => Deployments(),
+        ["show", "deployment", var stack] => LastDeployment(stack),
         ["show", "runs"] => Runs(),
         [("run" or "cancel" or "suspend" or "resume") and var verb, var service] => await OfJobAsync(verb, service, ct),
         ["show", "events"] => await EventsAsync(ct),
@@ -392,6 +393,20 @@ internal sealed class ScenarioCluster : IAsyncDisposable
                 lines.Append(CultureInfo.InvariantCulture, $"  {service.Service} {service.Done}/{service.Wanted}{(service.Blocked is null ? "" : $" ({service.Blocked})")}\n");
             foreach (var warning in deployment.EngineWarnings)
                 lines.Append(CultureInfo.InvariantCulture, $"  {warning}\n");
+        }
+
+        return lines.ToString();
+    }
+
+    private string LastDeployment(string stack)
+    {
+        var deployment = State.DeploymentsOf(stack).Last();
+        var lines = new StringBuilder($"{deployment.State}, allows: {(deployment.AllowedActions.Count > 0 ? string.Join(", ", deployment.AllowedActions) : "nothing")}\n".ToLowerInvariant());
+        foreach (var task in deployment.Tasks)
+        {
+            var failure = deployment.Failures.FirstOrDefault(f => f.TaskId == task.TaskId);
+            lines.Append(CultureInfo.InvariantCulture, $"{task.Task} {task.Node} {task.State}{(task.ReadyAfterSeconds is null ? "" : ", was ready")}");
+            lines.Append(failure is null ? "\n" : $": {failure.Phase}, exit code {failure.ExitCode}\n");
         }
 
         return lines.ToString();

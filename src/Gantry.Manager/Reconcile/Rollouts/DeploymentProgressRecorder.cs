@@ -73,11 +73,17 @@ internal static class DeploymentProgressRecorder
         if (stack is not null && stack.AppliedRevision < deployment.ToRevision)
             return;
 
-        var services = state.ServicesOf(deployment.Stack).Where(s => deployment.Service is null ? s.OneOffOf is null : s.Name == deployment.Service).ToList();
+        var services = ServicesOf(state, deployment);
         var progress = services.Select(s => ProgressOf(context, s, deployment)).ToList();
         if (deployment.Kind == DeploymentTrigger.Remove && deployment.Service is null && stack is not null && services.Count == 0)
             return;
-        var next = deployment with { Services = progress, Failures = TaskFailureCollector.Of(context.Tx.State, services, deployment), EngineWarnings = [.. EngineWarningCollector.Of(state, services, deployment), .. UnreachableDependencyDetector.Of(state, services)] };
+        var next = deployment with
+        {
+            Services = progress,
+            AllowedActions = [.. Enum.GetValues<RolloutAction>().Where(action => services.Any(s => context.Tx.Allows(s, action)))],
+            Failures = TaskOutcomeCollector.FailuresOf(state, services, deployment),
+            EngineWarnings = [.. EngineWarningCollector.Of(state, services, deployment), .. UnreachableDependencyDetector.Of(state, services)],
+        };
         if (progress.FirstOrDefault(p => p.State == DeploymentState.Failed) is { } failed)
             Finish(context, next, DeploymentState.Failed, failed.Blocked ?? $"{failed.Service} failed.");
         else if (progress.All(p => p.State == DeploymentState.Succeeded))
@@ -86,8 +92,12 @@ internal static class DeploymentProgressRecorder
             context.Tx.Put(next);
     }
 
+    private static List<Service> ServicesOf(Snapshot state, Deployment deployment) =>
+        [.. state.ServicesOf(deployment.Stack).Where(s => deployment.Service is null ? s.OneOffOf is null : s.Name == deployment.Service)];
+
     private static bool HasNews(Deployment before, Deployment after) =>
-        !after.Services.SequenceEqual(before.Services) || after.Failures.Count != before.Failures.Count || !after.EngineWarnings.SequenceEqual(before.EngineWarnings);
+        !after.Services.SequenceEqual(before.Services) || after.Failures.Count != before.Failures.Count
+        || !after.AllowedActions.SequenceEqual(before.AllowedActions) || !after.EngineWarnings.SequenceEqual(before.EngineWarnings);
 
     private static ServiceDeploymentProgress ProgressOf(ReconcileContext context, Service service, Deployment deployment)
     {
@@ -234,7 +244,8 @@ internal static class DeploymentProgressRecorder
 
     private static void Finish(ReconcileContext context, Deployment deployment, DeploymentState state, string? reason)
     {
-        context.Tx.Put(deployment with { State = state, Reason = reason, FinishedAt = context.Now });
+        var finished = deployment with { State = state, Reason = reason, FinishedAt = context.Now, AllowedActions = [] };
+        context.Tx.Put(TaskOutcomeCollector.WithOutcomes(context.Tx.State, ServicesOf(context.Tx.State, deployment), finished));
         var word = state.ToString().ToLowerInvariant();
         context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.Ended(state), $"Deployment {deployment.Id.Value.Shown} of {deployment.Stack} {word}{(reason is null ? "." : $": {reason}")}")
         {
@@ -282,65 +293,4 @@ internal static class TaskStartupStatusFormatter
             return $"pulling {state.FindRevision(service.Id, task.Revision)?.Container.Image} on node {node.Name} since {since:HH:mm:ss} UTC";
         return $"{task.State.Word()} on node {node.Name}{(task.Observed.Message is { Length: > 0 } message ? $": {message}" : "")}";
     }
-}
-
-/// <summary>
-/// Collects engine warnings about the tasks of a deployment: each sentence once per service, however many tasks it has.
-/// Pure.
-/// </summary>
-internal static class EngineWarningCollector
-{
-    private const int MostNamed = 3;
-
-    public static IReadOnlyList<string> Of(Snapshot state, IEnumerable<Service> services, Deployment deployment) =>
-    [
-        .. from service in services
-           from said in state.TasksOf(service.Id)
-               .Where(t => t.Revision == service.Revision && t.CreatedAt >= deployment.CreatedAt)
-               .SelectMany(t => t.Observed.EngineWarnings.Select(words => (Words: words, Node: t.NodeId is { } id ? state.Find(id)?.Name ?? $"{id}" : "")))
-               .Distinct()
-               .GroupBy(w => w.Words, w => w.Node)
-               .OrderBy(g => g.Key, StringComparer.Ordinal)
-           select $"Service '{service.Name}': warning from the engine of {Named(said)}: {said.Key}",
-    ];
-
-    private static string Named(IEnumerable<string> nodes)
-    {
-        var sorted = nodes.Order(StringComparer.Ordinal).ToList();
-        return string.Join(", ", sorted.Take(MostNamed)) + (sorted.Count > MostNamed ? ", …" : "");
-    }
-}
-
-/// <summary>Collects how tasks of a deployment failed, while their records exist: each slot is refilled, and old records are removed. Pure.</summary>
-internal static class TaskFailureCollector
-{
-    /// <summary>The first ones tell what is wrong; a crash loop adds one a minute.</summary>
-    private const int MostKept = 10;
-
-    public static IReadOnlyList<TaskFailure> Of(Snapshot state, IEnumerable<Service> services, Deployment deployment)
-    {
-        if (deployment.Failures.Count >= MostKept)
-            return deployment.Failures;
-        var known = deployment.Failures.Select(f => f.TaskId).ToHashSet();
-        var failed = services.SelectMany(s => state.TasksOf(s.Id).Where(t => t.HasFailed || RolloutFailure.HasEndedEarly(s, t)))
-            .Where(t => t.CreatedAt >= deployment.CreatedAt && !known.Contains(t.Id))
-            .OrderBy(t => t.CreatedAt).ThenBy(t => t.Id)
-            .Take(MostKept - known.Count)
-            .Select(t => new TaskFailure(t.Id, t.Name, t.NodeId is { } id ? state.Find(id)?.Name : null, PhaseOf(t.Observed), t.Observed.Reason)
-            {
-                ExitCode = t.Observed.ExitCode,
-                OomKilled = t.Observed.OomKilled,
-                HealthOutput = t.Observed.HealthOutput,
-                Output = t.Observed.LastOutput,
-            });
-        return [.. deployment.Failures, .. failed];
-    }
-
-    private static TaskFailurePhase PhaseOf(ObservedTaskStatus observed) => observed switch
-    {
-        { FailedItsCheck: true } => TaskFailurePhase.HealthCheck,
-        { StartedAt: not null } => TaskFailurePhase.Run,
-        { ContainerId: not null } => TaskFailurePhase.Start,
-        _ => TaskFailurePhase.Prepare,
-    };
 }
