@@ -38,7 +38,7 @@ internal static class NetworkSpecMapper
     private static void CheckIpv4(YamlValue value)
     {
         if (value.Bool() is false)
-            value.Error("unsupported_value", $"{value.Path} is false, but DNS and published ports in Gantry's networks need IPv4.", "Remove it. With `enable_ipv6: true`, containers get both IPv4 and IPv6 addresses.");
+            value.Error("unsupported_value", $"{value.Path} is false, but DNS and published ports in Gantry's networks need IPv4.", "Remove `enable_ipv4: false`. With `enable_ipv6: true`, containers get both IPv4 and IPv6 addresses.");
     }
 }
 

@@ -31,13 +31,13 @@ internal sealed class YamlParser
         {
             if (Utf8.GetByteCount(text) > YamlSizeLimits.MaxFileBytes)
             {
-                throw new YamlRefusedException(
+                throw new InvalidYamlException(
                     new SourcePosition(file, 1, 1), "yaml_too_large", $"The file is larger than {YamlSizeLimits.MaxFileBytes / (1024 * 1024)} MiB.");
             }
 
             return new YamlParser(file, text).Documents();
         }
-        catch (YamlRefusedException refused)
+        catch (InvalidYamlException refused)
         {
             log.Error(refused.At, refused.Code, refused.Message, refused.Hint);
         }
@@ -102,7 +102,7 @@ internal sealed class YamlParser
         if (parsed is AnchorAlias alias)
             return Expand(alias, at);
         if (parsed is not NodeEvent node)
-            throw new YamlRefusedException(at, "yaml_syntax", "Invalid YAML: a value is missing here.");
+            throw new InvalidYamlException(at, "yaml_syntax", "Invalid YAML: a value is missing here.");
 
         var name = node.Anchor.IsEmpty ? null : node.Anchor.Value;
         if (name is not null)
@@ -127,9 +127,9 @@ internal sealed class YamlParser
     private YamlNode Expand(AnchorAlias alias, SourcePosition at)
     {
         if (!_anchors.TryGetValue(alias.Value.Value, out var anchored))
-            throw new YamlRefusedException(at, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} has no anchor defined before it.");
+            throw new InvalidYamlException(at, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} has no anchor defined before it.");
         if (anchored.Node is not { } node)
-            throw new YamlRefusedException(at, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} is used inside its own anchor.");
+            throw new InvalidYamlException(at, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} is used inside its own anchor.");
 
         _budget.SpendAlias(at);
         _budget.Spend(anchored.Nodes, anchored.Characters, at);
@@ -162,7 +162,7 @@ internal sealed class YamlParser
             var key = isMerge ? YamlNode.TextAt(keyAt, "<<") : ReadKey(depth, keyAt);
             if (!keys.TryAdd(key.Text, keyAt))
             {
-                throw new YamlRefusedException(
+                throw new InvalidYamlException(
                     keyAt,
                     "duplicate_key",
                     $"Duplicate key {ComposeProblemCollector.Quote(key.Text)}: it is already defined on line {keys[key.Text].Line}.",
@@ -195,15 +195,15 @@ internal sealed class YamlParser
     private YamlNode.Scalar ReadKey(int depth, SourcePosition at) => ReadNode(depth + 1) switch
     {
         YamlNode.Scalar { Kind: ScalarKind.Text } key => key,
-        YamlNode.Scalar { Kind: not ScalarKind.Null } key => throw new YamlRefusedException(at, "yaml_key", $"Keys must be strings, but {key.Text} is {key.KindName}.", $"Write it in quotes: \"{key.Text}\"."),
-        var other => throw new YamlRefusedException(at, "yaml_key", $"Keys must be strings, but this one is {other.KindName}."),
+        YamlNode.Scalar { Kind: not ScalarKind.Null } key => throw new InvalidYamlException(at, "yaml_key", $"Keys must be strings, but {key.Text} is {key.KindName}.", $"Write it in quotes: \"{key.Text}\"."),
+        var other => throw new InvalidYamlException(at, "yaml_key", $"Keys must be strings, but this one is {other.KindName}."),
     };
 
     private static IEnumerable<YamlNode.Mapping> MapsOf(YamlNode value, SourcePosition at) => value switch
     {
         YamlNode.Mapping map => [map],
         YamlNode.Sequence list when list.Items.All(i => i is YamlNode.Mapping) => list.Items.Cast<YamlNode.Mapping>(),
-        _ => throw new YamlRefusedException(at, "yaml_merge", $"'<<' takes a mapping or a list of mappings, but this is {value.KindName}."),
+        _ => throw new InvalidYamlException(at, "yaml_merge", $"'<<' takes a mapping or a list of mappings, but this is {value.KindName}."),
     };
 
     private ParsingEvent Next() =>

@@ -28,19 +28,19 @@ internal sealed class YamlSizeLimits
     public static void CheckDepth(int depth, SourcePosition at)
     {
         if (depth > MaxDepth)
-            throw new YamlRefusedException(at, "yaml_too_deep", $"Lists and mappings are nested more than {MaxDepth} deep.");
+            throw new InvalidYamlException(at, "yaml_too_deep", $"Lists and mappings are nested more than {MaxDepth} deep.");
     }
 
     public void SpendAlias(SourcePosition at)
     {
         if (++_aliases > MaxAliases)
-            throw new YamlRefusedException(at, "yaml_too_large", $"The file has more than {MaxAliases:N0} aliases.");
+            throw new InvalidYamlException(at, "yaml_too_large", $"The file has more than {MaxAliases:N0} YAML aliases (*name).");
     }
 
     public void SpendDocument(SourcePosition at)
     {
         if (++_documents > MaxDocuments)
-            throw new YamlRefusedException(at, "yaml_too_large", $"The file has more than {MaxDocuments} documents.");
+            throw new InvalidYamlException(at, "yaml_too_large", $"The file has more than {MaxDocuments} documents.");
     }
 
     public void Spend(int nodes, long characters, SourcePosition at)
@@ -49,7 +49,7 @@ internal sealed class YamlSizeLimits
         Characters += characters;
         if (Nodes > MaxNodes || Characters > MaxCharacters)
         {
-            throw new YamlRefusedException(
+            throw new InvalidYamlException(
                 at,
                 "yaml_too_large",
                 $"With its aliases expanded the file has more than {MaxNodes:N0} values or {MaxCharacters / (1024 * 1024)} MiB of text.");
@@ -58,7 +58,7 @@ internal sealed class YamlSizeLimits
 }
 
 /// <summary>Stops reading a text because the rest cannot be understood or must not be read. Caught by <see cref="YamlParser"/>.</summary>
-internal sealed class YamlRefusedException(SourcePosition at, string code, string message, string? hint = null) : Exception(message)
+internal sealed class InvalidYamlException(SourcePosition at, string code, string message, string? hint = null) : Exception(message)
 {
     public SourcePosition At { get; } = at;
 

@@ -19,7 +19,7 @@ internal static partial class YamlTagParser
         Core + "map" when node is MappingStart => MergeTag.None,
         Core + "seq" when node is SequenceStart => MergeTag.None,
         "!" => MergeTag.None,
-        var name => throw new YamlRefusedException(
+        var name => throw new InvalidYamlException(
             at,
             "yaml_tag",
             $"The tag {ComposeProblemCollector.Quote(Shown(name))} is not allowed here.",
@@ -71,7 +71,7 @@ internal static partial class YamlTagParser
         return fits ? kind : throw Mismatch(scalar, at);
     }
 
-    private static YamlRefusedException Mismatch(Scalar scalar, SourcePosition at, string? hint = null) =>
+    private static InvalidYamlException Mismatch(Scalar scalar, SourcePosition at, string? hint = null) =>
         new(at, "yaml_tag", $"{ComposeProblemCollector.Quote(scalar.Value)} does not match its tag {ComposeProblemCollector.Quote(Shown(NameOf(scalar) ?? ""))}.", hint);
 
     private static string? NameOf(NodeEvent node) => node.Tag.IsEmpty ? null : node.Tag.IsNonSpecific ? "!" : node.Tag.Value;

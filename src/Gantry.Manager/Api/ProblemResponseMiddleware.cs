@@ -75,7 +75,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
                 return ApiProblemFactory.TooLarge($"The body is larger than the limit of {RequestParser.MostBodyBytes >> 20} MiB.").Problem;
             case BadHttpRequestException bad:
                 return ApiProblemFactory.Of(bad.StatusCode, "Bad request", "invalid_request", bad.Message).Problem;
-            case ClusterRevisionGoneException gone:
+            case RevisionCompactedException gone:
                 return ApiProblemFactory.RevisionGone(gone.Message).Problem;
             case StoreConflictException conflict:
                 return ApiProblemFactory.Conflict($"{conflict.Message} Read the latest version, then retry.").Problem;

@@ -21,7 +21,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     /// <summary>Between the clocks of the signer and this server.</summary>
     private static readonly TimeSpan MostSkew = TimeSpan.FromMinutes(5);
 
-    private readonly UsedNonces _nonces = new(2 * MostSkew);
+    private readonly RequestReplayGuard _nonces = new(2 * MostSkew);
 
     private readonly string _firstUserCode = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(10));
 
@@ -152,7 +152,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
 
 /// <summary>The nonces of recent requests: whoever copies one cannot send it again.</summary>
 /// <param name="window">How long a signature is valid.</param>
-internal sealed class UsedNonces(TimeSpan window)
+internal sealed class RequestReplayGuard(TimeSpan window)
 {
     private readonly Lock _lock = new();
     private readonly HashSet<string> _seen = new(StringComparer.Ordinal);

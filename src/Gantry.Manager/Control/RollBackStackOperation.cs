@@ -17,7 +17,7 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor run, Stack
     {
         var state = context.Tx.State;
         if (state.FindStack(name) is not { IsRemoved: false } stack)
-            return NotFoundOutcomes.OfStack(name);
+            return NotFoundErrors.OfStack(name);
         if (condition.Refuse(name, stack) is { } stale)
             return new StackChangeOutcome.PreconditionFailed(stale);
         if ((revision ?? LastGood(state, stack)) is not { } number)

@@ -86,7 +86,7 @@ internal static class ServiceChangeExtensions
         public StackChangeOutcome OnService(ServiceId id, ServiceEtagPrecondition condition, Func<Service, StackChangeOutcome> change)
         {
             if (context.Tx.State.Find(id) is not { IsRemoved: false } service)
-                return NotFoundOutcomes.OfService(context.Tx.State.Find(id)?.FullName ?? id.ToString());
+                return NotFoundErrors.OfService(context.Tx.State.Find(id)?.FullName ?? id.ToString());
             if (condition.Refuse(context.Tx.State, service) is { } stale)
                 return new StackChangeOutcome.PreconditionFailed(stale);
             return change(service);

@@ -78,7 +78,7 @@ internal abstract record ObjectChangeOutcome<T>
 }
 
 /// <summary>Messages for objects that do not exist.</summary>
-internal static class NotFoundOutcomes
+internal static class NotFoundErrors
 {
     public static StackChangeOutcome OfStack(string name) =>
         new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'.");

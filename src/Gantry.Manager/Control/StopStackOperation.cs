@@ -13,7 +13,7 @@ internal sealed class StopStackOperation(ControlOperationExecutor run)
     internal static StackChangeOutcome Apply(ChangeContext context, string name, bool stop, StackEtagPrecondition condition)
     {
         if (context.Tx.State.FindStack(name) is not { } stack)
-            return NotFoundOutcomes.OfStack(name);
+            return NotFoundErrors.OfStack(name);
         if (condition.Refuse(name, stack) is { } stale)
             return new StackChangeOutcome.PreconditionFailed(stale);
         if (stack.IsRemoved)
@@ -42,7 +42,7 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor run)
     internal static StackChangeOutcome Apply(ChangeContext context, string name, bool volumes, StackEtagPrecondition condition)
     {
         if (context.Tx.State.FindStack(name) is not { } stack)
-            return NotFoundOutcomes.OfStack(name);
+            return NotFoundErrors.OfStack(name);
         if (condition.Refuse(name, stack) is { } stale)
             return new StackChangeOutcome.PreconditionFailed(stale);
         if (stack.IsRemoved && (!volumes || stack.RemovesVolumes))

@@ -95,7 +95,7 @@ internal sealed class WorkerInstance(WorkerHello hello)
 }
 
 /// <summary>Streams that were requested and that the worker has not opened yet.</summary>
-internal sealed class PendingStreams
+internal sealed class PendingWorkerStreams
 {
     private readonly ConcurrentDictionary<string, PendingStream> _expected = new();
 

@@ -20,7 +20,7 @@ internal sealed class WorkerSessions(
     NodeRecordUpdater registration,
     NodeHeartbeatTracker pulse,
     NodeResourceUsageCache usages,
-    PendingStreams streams,
+    PendingWorkerStreams streams,
     Func<string, RegistryLogin?> openLogin,
     Func<byte[], byte[]> openSecret,
     Func<IReadOnlyList<string>> managers,

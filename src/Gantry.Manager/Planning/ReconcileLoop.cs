@@ -131,7 +131,7 @@ internal sealed partial class ReconcileLoop(
             var sets = store.ChangesAfter(after);
             return (ReconcileScope.At(sets.SelectMany(s => s.Changes)), sets.Count == 0 ? after : sets[^1].Revision, sets);
         }
-        catch (ClusterRevisionGoneException)
+        catch (RevisionCompactedException)
         {
             // Too many changes to process individually.
             return (ReconcileScope.Everything, store.Current.Revision, []);

@@ -87,13 +87,13 @@ internal sealed class WatchCache(ClusterRevision floor)
     }
 
     /// <summary>The next change sets after a revision, up to the last; only some of them when there are many.</summary>
-    /// <exception cref="ClusterRevisionGoneException">The revision is older than the window.</exception>
+    /// <exception cref="RevisionCompactedException">The revision is older than the window.</exception>
     public List<ChangeSet> After(ClusterRevision after, ClusterRevision last)
     {
         lock (_lock)
         {
             if (after.Epoch != _floor.Epoch || after.Number < _floor.Number || after.Number > last.Number)
-                throw new ClusterRevisionGoneException(after, _floor);
+                throw new RevisionCompactedException(after, _floor);
 
             var found = new List<ChangeSet>();
             for (var number = after.Number + 1; number <= last.Number && found.Count < MostAtOnce; number++)

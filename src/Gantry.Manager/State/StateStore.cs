@@ -162,11 +162,11 @@ internal sealed partial class StateStore : IAsyncDisposable
     }
 
     /// <summary>Returns the changes after a revision, without waiting.</summary>
-    /// <exception cref="ClusterRevisionGoneException">The revision is too old or foreign.</exception>
+    /// <exception cref="RevisionCompactedException">The revision is too old or foreign.</exception>
     public IReadOnlyList<ChangeSet> ChangesAfter(ClusterRevision after) => [.. _window.After(after, Current.Revision)];
 
     /// <summary>Every change after a revision, in order, without gaps, as long as the store is open.</summary>
-    /// <exception cref="ClusterRevisionGoneException">The revision is too old or foreign, or the watcher too slow.</exception>
+    /// <exception cref="RevisionCompactedException">The revision is too old or foreign, or the watcher too slow.</exception>
     public async IAsyncEnumerable<ChangeSet> WatchAsync(ClusterRevision after, [EnumeratorCancellation] CancellationToken ct)
     {
         while (!_isClosed)

@@ -90,7 +90,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
         await server.KillAsync(ct);
         await caller.UntilAnsweredAsync(10, ct);
         await server.StartAgainAsync(ct);
-        await server.UntilAsync(token => server.IsInServiceAsync(stack, token), Eventually.Patience, "web is in service after the restart", ct);
+        await server.UntilAsync(token => server.IsInServiceAsync(stack, token), Eventually.Patience, "web runs after the restart", ct);
         await caller.UntilAnsweredAsync(20, ct);
 
         Assert.Equal(before, await server.Cluster.StartsAsync(stack, ct));

@@ -49,7 +49,7 @@ internal sealed class LinkRig : IAsyncDisposable
         _admin = AdminToken.Open(KeyStore.In(_folder.FullName));
         _inbox = new TaskStatusInbox(store, time, NullLogger<TaskStatusInbox>.Instance);
         Sessions = new WorkerSessions(
-            store, _inbox, new NodeRecordUpdater(store, time), new NodeHeartbeatTracker(time), Usages, new PendingStreams(), Logins.GetValueOrDefault, value => value,
+            store, _inbox, new NodeRecordUpdater(store, time), new NodeHeartbeatTracker(time), Usages, new PendingWorkerStreams(), Logins.GetValueOrDefault, value => value,
             () => Managers, Authority, new ImageRelay(store, NullLogger<ImageRelay>.Instance), time);
         Tokens = new JoinTokenOperations(store, _ids, Authority, time);
         _rotate = new RotateCaOperation(store, Authority, time);

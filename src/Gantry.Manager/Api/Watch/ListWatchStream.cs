@@ -18,7 +18,7 @@ internal sealed class ListWatchStream<T>(WatchableList<T> feed, StateStore store
     private readonly HashSet<string> _known = [];
     private bool _knowsAll;
 
-    /// <exception cref="ClusterRevisionGoneException">The client was disconnected for too long: nothing was sent.</exception>
+    /// <exception cref="RevisionCompactedException">The client was disconnected for too long: nothing was sent.</exception>
     public async Task RunAsync(HttpContext http, ClusterRevision? after, CancellationToken ct)
     {
         var events = new ServerSentEventWriter(http.Response);

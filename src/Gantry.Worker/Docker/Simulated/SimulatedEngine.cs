@@ -73,7 +73,7 @@ internal sealed class SimulatedEngine : IEngine
         lock (_state.Lock)
         {
             _state.LocalImages[ImageReferenceParser.WithTag(reference)] = image ?? SimulatedImage.FromReference(reference)
-                ?? throw new ArgumentException($"The image name '{reference}' does not define a simulated behaviour. Pass an image with the behaviour.", nameof(image));
+                ?? throw new ArgumentException($"The simulated engine reads what a container does from the name of its image, such as sim:exit-3-after-5s, and '{reference}' is no such name. Pass a SimulatedImage.", nameof(image));
         }
     }
 

@@ -51,7 +51,7 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
         await GoneAsync(now with { Epoch = 2 });
         await GoneAsync(now.Next);
 
-        async Task GoneAsync(ClusterRevision revision) => await Assert.ThrowsAsync<ClusterRevisionGoneException>(
+        async Task GoneAsync(ClusterRevision revision) => await Assert.ThrowsAsync<RevisionCompactedException>(
             async () => await Store.WatchAsync(revision, Ct).FirstAsync(Ct));
     }
 
@@ -116,7 +116,7 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
         Assert.Equal(["a", "b"], Store.ChangesAfter(seen).SelectMany(s => s.Events).Select(e => e.Message));
 
         await ReopenAsync();
-        Assert.Throws<ClusterRevisionGoneException>(() => Store.ChangesAfter(seen));
+        Assert.Throws<RevisionCompactedException>(() => Store.ChangesAfter(seen));
         Assert.Empty(Store.ChangesAfter(last.Revision));
     }
 

@@ -16,7 +16,7 @@ public sealed class WatchCacheTests
         for (; last.Number < 20_000; last = last.Next)
             window.Add(new ChangeSet(last.Next, [], []));
 
-        Assert.Throws<ClusterRevisionGoneException>(() => window.After(Start, last));
+        Assert.Throws<RevisionCompactedException>(() => window.After(Start, last));
         Assert.Equal(last, Assert.Single(window.After(last with { Number = last.Number - 1 }, last)).Revision);
     }
 
@@ -30,7 +30,7 @@ public sealed class WatchCacheTests
         for (; last.Number < 100; last = last.Next)
             window.Add(new ChangeSet(last.Next, changes, []));
 
-        Assert.Throws<ClusterRevisionGoneException>(() => window.After(Start, last));
+        Assert.Throws<RevisionCompactedException>(() => window.After(Start, last));
         Assert.Equal(20, window.After(last with { Number = last.Number - 20 }, last).Count);
     }
 
