@@ -4,7 +4,7 @@ using Gantry.Worker.Docker.Wire;
 namespace Gantry.Worker.Docker;
 
 /// <summary>
-/// The container engine that a worker uses. Implemented by <c>DockerEngine</c> and <c>SimulatedEngine</c>. Every call
+/// The container engine that a worker uses. Implemented by <c>DockerEngine</c>, and simulated in tests. Every call
 /// may throw <see cref="EngineException"/>; its failure says which kind.
 /// </summary>
 internal interface IEngine

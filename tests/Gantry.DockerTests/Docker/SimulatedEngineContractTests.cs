@@ -1,5 +1,5 @@
 using Gantry.DockerTests.Testing;
-using Gantry.Worker.Docker.Simulated;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.DockerTests.Docker;

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Simulated;
 
 namespace Gantry.DockerTests.Docker;
 

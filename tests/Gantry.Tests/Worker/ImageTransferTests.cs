@@ -3,8 +3,8 @@ using System.IO.Pipelines;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Wire;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Simulated;
 
 namespace Gantry.Tests.Worker;
 

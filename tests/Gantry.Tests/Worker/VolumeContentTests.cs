@@ -1,8 +1,8 @@
 using System.Formats.Tar;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Simulated;
 
 namespace Gantry.Tests.Worker;
 

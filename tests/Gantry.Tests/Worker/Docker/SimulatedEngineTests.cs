@@ -1,6 +1,6 @@
 using Gantry.Tests.Testing;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Simulated;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Tests.Worker.Docker;

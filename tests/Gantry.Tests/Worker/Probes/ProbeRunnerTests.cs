@@ -3,9 +3,9 @@ using System.Net.Sockets;
 using System.Text;
 using Gantry.Model.Services;
 using Gantry.Tests.Testing;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
-using Gantry.Worker.Docker.Simulated;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Probes;
 

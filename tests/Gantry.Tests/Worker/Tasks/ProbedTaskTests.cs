@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker.Mapping;
-using Gantry.Worker.Docker.Simulated;
 
 namespace Gantry.Tests.Worker.Tasks;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Simulated;
 
 namespace Gantry.Tests.Worker.Tasks;
 

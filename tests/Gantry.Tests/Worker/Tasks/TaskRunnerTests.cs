@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker.Mapping;
-using Gantry.Worker.Docker.Simulated;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Tests.Worker.Tasks;

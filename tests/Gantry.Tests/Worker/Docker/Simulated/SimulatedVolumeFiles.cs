@@ -1,6 +1,7 @@
 using System.Formats.Tar;
+using Gantry.Worker.Docker;
 
-namespace Gantry.Worker.Docker.Simulated;
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 /// <summary>The archive API on volumes, which a simulated engine keeps as whole archives. Containers have no other files.</summary>
 internal static class SimulatedVolumeFiles

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
-namespace Gantry.Worker.Docker.Simulated;
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 /// <summary>The simulated engine's events. Keeps the last 256 and sends new ones to every listener in order.</summary>
 internal sealed class SimulatedEventStream(TimeProvider time, EngineFaultInjector gate)

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
-namespace Gantry.Worker.Docker.Simulated;
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 /// <summary>Simulated exec calls. Commands end at once, with the result that their image defines.</summary>
 internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExecApi

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
-namespace Gantry.Worker.Docker.Simulated;
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngineContainerApi
 {

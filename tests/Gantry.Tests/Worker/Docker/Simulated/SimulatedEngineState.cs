@@ -1,9 +1,10 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
-namespace Gantry.Worker.Docker.Simulated;
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 /// <summary>All objects of a simulated engine. Hold <see cref="Lock"/> to read or change them, and do not await meanwhile.</summary>
 internal sealed class SimulatedEngineState(TimeProvider time, EngineFaultInjector gate, SimulatedEventStream events, string seed)

@@ -1,7 +1,8 @@
 using System.Globalization;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
-namespace Gantry.Worker.Docker.Simulated;
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 /// <summary>A simulated container and its planned behaviour. Every member must be called under the state's lock.</summary>
 internal sealed class SimulatedContainer(

@@ -1,4 +1,6 @@
-namespace Gantry.Worker.Docker.Simulated;
+using Gantry.Worker.Docker;
+
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 /// <summary>
 /// Every simulated call passes through here first, so that tests can delay it, reject it, let it hang, or simulate that

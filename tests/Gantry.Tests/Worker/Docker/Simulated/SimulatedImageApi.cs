@@ -3,9 +3,10 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
 using Gantry.Model.Services;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
-namespace Gantry.Worker.Docker.Simulated;
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineImageApi
 {

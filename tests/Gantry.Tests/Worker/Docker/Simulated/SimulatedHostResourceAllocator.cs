@@ -1,7 +1,8 @@
 using System.Globalization;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
-namespace Gantry.Worker.Docker.Simulated;
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 /// <summary>Allocates host resources to a container: networks and volumes when created, addresses and ports when started.</summary>
 internal static class SimulatedHostResourceAllocator

@@ -1,8 +1,9 @@
 using System.Net;
 using Gantry.Model.Services;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
-namespace Gantry.Worker.Docker.Simulated;
+namespace Gantry.Tests.Worker.Docker.Simulated;
 
 /// <summary>
 /// An engine without processes, for tests. Containers behave as their image says, on the given clock, and the same
