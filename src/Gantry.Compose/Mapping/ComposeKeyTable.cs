@@ -126,3 +126,112 @@ internal static class MisplacedKeyAdvisor
         _ => $"`{place.Replace("[]", "", StringComparison.Ordinal).Replace(".*", "", StringComparison.Ordinal)}`",
     };
 }
+
+/// <summary>Lists every place of a compose file that has its own keys, for tests and for the documentation.</summary>
+internal static class SupportedComposeKeys
+{
+    public static readonly IReadOnlyList<IComposeKeyTable> Tables =
+    [
+        TopLevelSectionMapper.Table,
+        ServiceSectionMapper.Table,
+        AffinityMapper.Near,
+        AffinityMapper.Apart,
+        NetworkAttachmentMapper.Table,
+        BuildSectionMapper.Table,
+        BuildSectionMapper.Secret,
+        BlockIoMapper.Table,
+        BlockIoMapper.ReadBytes,
+        BlockIoMapper.ReadOperations,
+        BlockIoMapper.Weight,
+        BlockIoMapper.WriteBytes,
+        BlockIoMapper.WriteOperations,
+        DependsOnMapper.Table,
+        DeploySectionMapper.Table,
+        DeploySectionMapper.Discrete,
+        DeploySectionMapper.Generic,
+        DeploySectionMapper.Placement,
+        DeploySectionMapper.Preference,
+        DeploySectionMapper.Resources,
+        DeploySectionMapper.Limits,
+        DeploySectionMapper.Reservations,
+        DeploySectionMapper.Restart,
+        UpdatePolicyMapper.Update,
+        UpdatePolicyMapper.Rollback,
+        DeviceAccessMapper.Gpus,
+        DeviceAccessMapper.Reserved,
+        DeviceAccessMapper.Table,
+        EnvironmentVariableMapper.Table,
+        ExtendsAndIncludeMapper.Extends,
+        ExtendsAndIncludeMapper.Include,
+        GantryExtensionMapper.Table,
+        CronPolicyMapper.Table,
+        IngressRouteMapper.Table,
+        IngressRouteMapper.Headers,
+        IngressRouteMapper.Replace,
+        IngressRouteMapper.Timeouts,
+        JobPolicyMapper.Table,
+        NodeLossPolicyMapper.Table,
+        RolloutPolicyMapper.Table,
+        RolloutPolicyMapper.Step,
+        GantryExtensionMapper.Probe,
+        GantryExtensionMapper.Http,
+        GantryExtensionMapper.Tcp,
+        SecretMountMapper.Secrets,
+        SecretMountMapper.Configs,
+        HealthCheckMapper.Table,
+        LifecycleHookMapper.PostStart,
+        LifecycleHookMapper.PreStop,
+        LogDriverMapper.Table,
+        MountMapper.Table,
+        MountMapper.Bind,
+        MountMapper.Volume,
+        MountMapper.Tmpfs,
+        PublishedPortMapper.Table,
+        NodePreferenceMapper.Table,
+        UlimitMapper.Table,
+        NetworkSpecMapper.Table,
+        IpamMapper.Table,
+        IpamMapper.Config,
+        VolumeSpecMapper.Table,
+        SecretSpecMapper.Table,
+        ConfigSpecMapper.Table,
+    ];
+}
+
+/// <summary>Keys of the specification that Gantry rejects, each with an alternative.</summary>
+internal static class UnsupportedKeys
+{
+    private static readonly FrozenDictionary<string, string> Hints = new Dictionary<string, string>
+    {
+        [".models"] = "Run the model as a separate service, and pass its address to the other services with `environment`.",
+        ["networks.*.ipam.options"] = "Gantry assigns addresses itself: only use `config` with a `subnet`.",
+        ["secrets.*.driver"] = "Gantry stores secrets itself: use `file`, `environment` or `external`.",
+        ["secrets.*.driver_opts"] = "Gantry stores secrets itself: use `file`, `environment` or `external`.",
+        ["services.*.build.isolation"] = "Only supported for Windows containers: remove it.",
+        ["services.*.build.secrets[].gid"] = "Set it in the Dockerfile: RUN --mount=type=secret,gid=…",
+        ["services.*.build.secrets[].mode"] = "Set it in the Dockerfile: RUN --mount=type=secret,mode=…",
+        ["services.*.build.secrets[].uid"] = "Set it in the Dockerfile: RUN --mount=type=secret,uid=…",
+        ["services.*.cpu_count"] = "Only supported for Windows containers: use `cpus`.",
+        ["services.*.cpu_percent"] = "Only supported for Windows containers: use `cpus`.",
+        ["services.*.credential_spec"] = "Only supported for Windows containers: remove it.",
+        ["services.*.external_links"] = "Connect both services to an external network: they can reach each other by name there.",
+        ["services.*.isolation"] = "Only supported for Windows containers: remove it.",
+        ["services.*.models"] = "Run the model as a separate service, and pass its address with `environment`.",
+        ["services.*.networks.*.interface_name"] = "Remove it: it needs Docker API 1.49 (Docker Engine 28.1), but Gantry only supports API versions up to 1.48.",
+        ["services.*.pre_start"] = "Run the command in a separate service, and depend on that service with `condition: service_completed_successfully`.",
+        ["services.*.provider"] = "A provider is a program that runs on the client. Run it before the deploy, and pass its output with `environment`.",
+        ["services.*.use_api_socket"] = "Mount the Docker socket: `volumes: [/var/run/docker.sock:/var/run/docker.sock]`. This gives the container root access to the node.",
+        ["services.*.volumes[].image"] = "Gantry does not support image mounts. Copy the files into a volume or into the image of the service.",
+    }.ToFrozenDictionary(StringComparer.Ordinal);
+
+    // Linux has only one isolation technology, "default". The engine compares without case.
+    private static readonly FrozenSet<string> OnlyDefault = FrozenSet.ToFrozenSet(["services.*.build.isolation", "services.*.isolation"]);
+
+    /// <summary>Whether the key only asks for the default behaviour.</summary>
+    public static bool SaysNothing(string place, YamlMappingEntry entry) =>
+        entry.Value is YamlNode.Scalar scalar
+        && OnlyDefault.Contains($"{place}.{entry.Key}")
+        && (scalar.IsNull || scalar.Text.Length == 0 || scalar.Text.Equals("default", StringComparison.OrdinalIgnoreCase));
+
+    public static string? HintFor(string place, string key) => Hints.GetValueOrDefault($"{place}.{key}");
+}

@@ -85,3 +85,42 @@ internal static class DevelopSectionValidator
         }
     }
 }
+
+/// <summary>Keys that include content from elsewhere. They are resolved and removed before services are mapped.</summary>
+internal static class ExtendsAndIncludeMapper
+{
+    public static readonly ComposeKeyTable<ExtendsDeclaration> Extends = new(
+        "services.*.extends",
+        new Dictionary<string, Action<ExtendsDeclaration, YamlValue>>
+        {
+            ["file"] = static (d, v) => d.File = v.Word(),
+            ["service"] = static (d, v) => d.Service = v.Word(),
+        });
+
+    public static readonly ComposeKeyTable<IncludeDeclaration> Include = new(
+        "include[]",
+        new Dictionary<string, Action<IncludeDeclaration, YamlValue>>
+        {
+            ["env_file"] = static (d, v) => d.EnvFiles = v.Words(),
+            ["path"] = static (d, v) => d.Paths = v.Words(),
+            ["project_directory"] = static (d, v) => d.ProjectDirectory = v.Word(),
+        });
+}
+
+/// <summary>The values of <c>extends</c>.</summary>
+internal sealed class ExtendsDeclaration
+{
+    public string? Service { get; set; }
+
+    public string? File { get; set; }
+}
+
+/// <summary>One item of <c>include</c>.</summary>
+internal sealed class IncludeDeclaration
+{
+    public IReadOnlyList<string> Paths { get; set; } = [];
+
+    public string? ProjectDirectory { get; set; }
+
+    public IReadOnlyList<string> EnvFiles { get; set; } = [];
+}

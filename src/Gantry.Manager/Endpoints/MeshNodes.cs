@@ -1,7 +1,9 @@
 using Gantry.Manager.State;
+using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
+using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Endpoints;
@@ -59,5 +61,65 @@ internal sealed class MeshNodes
                },
         ];
         return before is not null && before.IsEncrypted == isEncrypted && before.Nodes.SequenceEqual(nodes) ? before : new AssignedMesh(isEncrypted, nodes);
+    }
+}
+
+/// <summary>
+/// Which addresses lead to which node, on networks that have one subnet on all nodes: a node's blocks, and what its containers
+/// have outside of them, such as addresses that the file fixes. For one snapshot, pure.
+/// </summary>
+internal sealed class SharedSubnetAddressMap
+{
+    private static readonly IReadOnlyList<string> None = [];
+
+    private readonly object _networks;
+    private readonly object _services;
+    private readonly List<object?> _tasks;
+    private readonly Dictionary<NodeId, IReadOnlyList<string>> _nodes;
+
+    private SharedSubnetAddressMap(Snapshot state, SharedSubnetAddressMap? before)
+    {
+        (_networks, _services) = (state.Tables.Networks, state.Tables.Services);
+        var networks = state.Networks.Where(n => n.Spec.HasOneSubnet).ToDictionary(n => n.Name, StringComparer.Ordinal);
+        List<ServiceId> members = networks.Count == 0 ? [] : [.. state.Services.Where(s => s.Container.Networks.Any(n => networks.ContainsKey(n.Network))).Select(s => s.Id)];
+        _tasks = [.. members.Select(state.MarkOf)];
+        if (before is not null && ReferenceEquals(before._networks, _networks) && ReferenceEquals(before._services, _services) && before._tasks.SequenceEqual(_tasks, ReferenceEqualityComparer.Instance))
+        {
+            _nodes = before._nodes;
+            return;
+        }
+
+        var held = (from member in members
+                    from task in state.TasksOf(member)
+                    where task.HoldsResources
+                    from address in task.Observed.Addresses
+                    where networks.ContainsKey(address.Network)
+                    select (Node: task.NodeId ?? default, Address: address)).ToLookup(h => h.Address.Network);
+        _nodes = networks.Values.SelectMany(n => Divide(n, held[n.Name]))
+            .GroupBy(part => part.Node, part => $"{part.Range}")
+            .ToDictionary(node => node.Key, node => ((IReadOnlyList<string>)[.. node.Order(StringComparer.Ordinal)]).Unless(before?.On(node.Key)));
+    }
+
+    /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
+    public static SharedSubnetAddressMap Of(Snapshot state, SharedSubnetAddressMap? before = null) => new(state, before);
+
+    /// <returns>CIDR; no two nodes have the same addresses. The same object as before if unchanged.</returns>
+    public IReadOnlyList<string> On(NodeId node) => _nodes.GetValueOrDefault(node) ?? None;
+
+    public bool IsSameAs(SharedSubnetAddressMap other) => ReferenceEquals(_nodes, other._nodes);
+
+    private static IEnumerable<(NodeId Node, Ipv4Range Range)> Divide(Network network, IEnumerable<(NodeId Node, TaskAddress Address)> held)
+    {
+        var blocks = network.Blocks.SelectMany(of => of.Value.Select(b => (Node: of.Key, Range: Ipv4Range.Parse(b)))).ToList();
+        var outside = held.Select(h => (h.Node, Address: Ipv4Range.NumberOf(h.Address.Address) ?? 0)).Distinct()
+            .Where(h => !blocks.Exists(b => b.Node == h.Node && b.Range.Contains(h.Address)))
+            .ToLookup(h => h.Address, h => h.Node);
+
+        // An address that several nodes have, as each replica of a global service with a fixed one, leads to nobody else's.
+        var unique = outside.Where(a => a.Count() == 1 && !blocks.Exists(b => b.Range.Contains(a.Key) && Holds(b.Node, a.Key)));
+        return blocks.SelectMany(b => b.Range.Without([.. outside.Select(a => a.Key)]).Select(rest => (b.Node, rest)))
+            .Concat(unique.Select(a => (a.Single(), new Ipv4Range(a.Key, 32))));
+
+        bool Holds(NodeId node, uint address) => held.Any(h => h.Node == node && Ipv4Range.NumberOf(h.Address.Address) == address);
     }
 }

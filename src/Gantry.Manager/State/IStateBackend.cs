@@ -53,3 +53,29 @@ internal sealed record StoredObject(StoredObjectKind Kind, long ModifiedAt, byte
 
 /// <summary>Everything but the events. For a new store: <see cref="ClusterRevision.First"/> and no objects.</summary>
 internal sealed record StoredState(ClusterRevision Revision, IReadOnlyList<StoredObject> Objects);
+
+/// <summary>
+/// Selects which events to read, oldest first. <see cref="Limit"/> counts from the oldest event, or from the newest
+/// with <see cref="Newest"/>.
+/// </summary>
+/// <param name="After">Events of later revisions only.</param>
+internal sealed record EventQuery(ClusterRevision After, int Limit)
+{
+    public DateTimeOffset? Since { get; init; }
+
+    public DateTimeOffset? Until { get; init; }
+
+    public bool Newest { get; init; }
+
+    /// <summary>
+    /// Selects events; null selects all. Applied before <see cref="Limit"/>, so rare events are found among all that
+    /// are stored.
+    /// </summary>
+    public Func<ClusterEvent, bool>? Wanted { get; init; }
+
+    public bool Takes(ClusterEvent happened) =>
+        !(happened.At < Since) && !(happened.At >= Until) && (Wanted is null || Wanted(happened));
+}
+
+/// <param name="Revision">The revision of the commit that it describes.</param>
+internal sealed record StoredEvent(ClusterRevision Revision, ClusterEvent Event);

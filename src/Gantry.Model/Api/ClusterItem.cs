@@ -1,3 +1,5 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 
@@ -57,3 +59,22 @@ public sealed record RebalanceRequest(int Moves = RebalanceRequest.DefaultMoves,
     public const int DefaultMoves = 5;
     public const int DefaultPerService = 1;
 }
+
+/// <summary>The cluster's CA, which nodes and clients use to verify managers, and managers to verify nodes.</summary>
+/// <param name="Fingerprint">SHA-256 of the current signing certificate, hexadecimal: contained in join tokens.</param>
+/// <param name="Rotation">Null when it is not being replaced.</param>
+public sealed record CaItem(string Fingerprint, DateTimeOffset ValidUntil, CaRotationItem? Rotation);
+
+/// <summary>Body of <c>POST /v1/ca/rotate</c>.</summary>
+/// <param name="Finish">True: ends the current rotation, even if some nodes have not switched yet. False: starts one.</param>
+public sealed record CaRotateRequest(bool Finish = false);
+
+/// <summary>The progress of a CA rotation.</summary>
+/// <param name="Before">Fingerprint of the CA that is being replaced but still accepted.</param>
+/// <param name="Following">How many nodes use a certificate of the new CA.</param>
+/// <param name="Missing">Nodes that do not yet: the rotation ends when there are none.</param>
+public sealed record CaRotationItem(
+    string Before, DateTimeOffset BeganAt, string Actor, bool IsFinishing, int Following, IReadOnlyList<CaRotationPendingNode> Missing);
+
+/// <summary>A node that does not use a certificate of the new CA yet.</summary>
+public sealed record CaRotationPendingNode(NodeId Id, string Name, NodeState State);

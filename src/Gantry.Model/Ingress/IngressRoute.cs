@@ -1,5 +1,8 @@
 using System.Collections.ObjectModel;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
 using Gantry.Model.Json;
 
 namespace Gantry.Model.Ingress;
@@ -120,4 +123,36 @@ public enum LoadBalancingPolicy
 
     /// <summary>Always the same one for a client address, as long as the tasks stay the same.</summary>
     Hash,
+}
+
+/// <summary>The host names of routes. Upper case and a dot at the end make no difference, as in DNS.</summary>
+public static partial class IngressHostNameNormalizer
+{
+    private const int LongestName = 253;
+
+    public static string Normalize(string host)
+    {
+        var name = host.EndsWith('.') ? host[..^1] : host;
+        return name.AsSpan().ContainsAnyInRange('A', 'Z') ? name.ToLowerInvariant() : name;
+    }
+
+    public static bool IsWildcard(string host) => host.StartsWith("*.", StringComparison.Ordinal);
+
+    /// <param name="host">Normalized. A name, an IPv4 address, or <c>*.</c> before a name.</param>
+    public static bool IsValid(string host) => host.Length <= LongestName && Pattern().IsMatch(host);
+
+    [GeneratedRegex(@"\A(\*\.)?[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?(\.[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?)*\z")]
+    private static partial Regex Pattern();
+}
+
+/// <summary>Addresses of clients or proxies, as people write them: one, or a range.</summary>
+public static class IpRangeNormalizer
+{
+    /// <returns>The range as CIDR; null if the text is neither.</returns>
+    public static string? Normalize(string text)
+    {
+        if (IPAddress.TryParse(text, out var address))
+            return $"{address}/{(address.AddressFamily == AddressFamily.InterNetwork ? 32 : 128)}";
+        return IPNetwork.TryParse(text, out var range) ? $"{range}" : null;
+    }
 }

@@ -102,3 +102,22 @@ public sealed record WorkerHello(NodeId NodeId, string Hostname, string Address,
 
 /// <summary>The value of a secret or config, on its way to a task. Never stored or logged.</summary>
 public sealed record SecretValue(byte[] Bytes);
+
+/// <summary>A heartbeat: at most 64 bytes as JSON, never stored.</summary>
+/// <param name="Term">The last leader's term that the worker received.</param>
+/// <param name="Version">The version of the assignments whose names and routes the node has applied. It is told at once.</param>
+public sealed record Heartbeat(long Term, long Version);
+
+/// <summary>The response to a heartbeat: <c>{}</c> when there is nothing new.</summary>
+/// <param name="Authorities">
+/// Fingerprints of the CAs that may have signed manager certificates, the current one first, separated by commas. Null:
+/// unchanged since the last heartbeat. A worker that knows other CAs, or whose certificate was not issued by the first,
+/// renews its certificate.
+/// </param>
+/// <param name="Problem">Why the manager no longer accepts the node; the connection ends with it.</param>
+/// <param name="IsRefused">Reconnecting immediately will not help.</param>
+public sealed record HeartbeatResponse(string? Authorities = null, string? Problem = null, bool IsRefused = false)
+{
+    /// <summary>The heartbeat interval from now on. Null: unchanged since the last heartbeat.</summary>
+    public TimeSpan? HeartbeatEvery { get; init; }
+}

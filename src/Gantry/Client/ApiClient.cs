@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.ServerSentEvents;
 using System.Net.WebSockets;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
@@ -237,4 +238,12 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
             throw new CliException(ExitCode.Unreachable, $"Connection to {target} lost: {e.Message}.", HintFor(call), e);
         }
     }
+}
+
+/// <summary>The version of this binary, set by the build.</summary>
+internal static class ProductVersion
+{
+    public static string Text { get; } =
+        typeof(ProductVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion
+            .Split('+')[0] ?? "0.0.0";
 }

@@ -2,7 +2,10 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Gantry.Model.Certificates;
 using Gantry.Output;
 
 namespace Gantry.Client;
@@ -214,4 +217,58 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         (ApiAddress.UnixSocketAddress socket, _) => NobodyAt(socket, e),
         _ => new CliException(ExitCode.Unreachable, $"Cannot reach {address}: {e.Message}.", AddressHint, e),
     };
+}
+
+/// <summary>
+/// Detects that the cluster's CA was replaced: the server's certificate is from a new CA, cross-signed by the known
+/// one. The connection is trusted, so the new CA is fetched over it and saved for the time when the old one no longer
+/// vouches for it.
+/// </summary>
+internal static class CaReplacementDetector
+{
+    private const int LongestAuthorities = 64 * 1024;
+
+    /// <param name="pem">The known CAs.</param>
+    public static bool IsOfAnother(X509Certificate2 server, string pem)
+    {
+        if (IssuerKeyOf(server) is not { } issuer)
+            return false;
+        var known = new X509Certificate2Collection();
+        known.ImportFromPem(pem);
+        return known.All(authority => KeyOf(authority) is { } key && !key.AsSpan().SequenceEqual(issuer.Span));
+    }
+
+    /// <param name="connection">A separate connection to the same server, verified in the same way.</param>
+    /// <returns>The CA of the server's certificate, PEM. Null if the server did not return it; the next command asks again.</returns>
+    public static async Task<string?> FindAsync(Stream connection, string host, X509Certificate2 server, CancellationToken ct)
+    {
+        try
+        {
+            await connection.WriteAsync(Encoding.ASCII.GetBytes($"GET /v1/link/authority HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n"), ct);
+            await connection.FlushAsync(ct);
+            await using var answer = await HttpResponse.ReadAsync(connection, ct);
+            var bytes = new byte[LongestAuthorities];
+            var length = await answer.Body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
+            var shown = new X509Certificate2Collection();
+            if (answer.IsSuccess)
+                shown.ImportFromPem(Encoding.ASCII.GetString(bytes, 0, length));
+            return shown.FirstOrDefault(authority => HasSigned(authority, server))?.ExportCertificatePem();
+        }
+        catch (Exception unheard) when (unheard is IOException or HttpFormatException or CryptographicException)
+        {
+            return null;
+        }
+    }
+
+    private static bool HasSigned(X509Certificate2 authority, X509Certificate2 server)
+    {
+        using var chain = new X509Chain { ChainPolicy = ClusterCertificateValidator.PolicyOf([authority]) };
+        return chain.Build(server);
+    }
+
+    private static ReadOnlyMemory<byte>? IssuerKeyOf(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier;
+
+    private static byte[]? KeyOf(X509Certificate2 authority) =>
+        authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes.ToArray();
 }

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
 using Gantry.Client;
 using Gantry.Model.Api;
 using Gantry.Model.Jobs;
@@ -116,4 +118,114 @@ internal static class JobRunTableDefinition
             ["state"] = new(run => [$"{run.State}"]),
             ["trigger"] = new(run => [$"{run.Trigger}"]),
         });
+}
+
+/// <summary>Follows one run of a job until it has finished, and reports how it ended.</summary>
+internal sealed class JobRunMonitor(CommandContext session)
+{
+    public async Task<int> FollowAsync(JobRun run, CancellationToken ct)
+    {
+        var timeout = session.Common.Timeout.Of(session);
+        using var deadline = timeout is { } limit ? new CancellationTokenSource(limit, session.Time) : new CancellationTokenSource();
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, deadline.Token);
+        var service = $"{run.Stack}_{run.Service}";
+        try
+        {
+            return Outcome(await FinishedAsync(run, both.Token), service);
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            session.Printer.Note($"The run continues in the background. Cancel it with: gantry job cancel {service}");
+            return ExitCode.Interrupted;
+        }
+        catch (OperationCanceledException)
+        {
+            throw new CliException(ExitCode.TimedOut, $"Timed out after {AgeFormatter.Short(timeout ?? TimeSpan.Zero)}: {run.Name} has not finished yet. It continues in the background.", $"Check its state with: gantry job history {service}");
+        }
+    }
+
+    private async Task<JobRun> FinishedAsync(JobRun run, CancellationToken ct)
+    {
+        var said = run.Reason;
+        await foreach (var item in new ServerSentEventReader(session.Api, session.Time).ReadAsync(ApiPathBuilder.Of("services", run.ServiceId.ToString(), "runs"), ct))
+        {
+            if (Read(item.EventType, item.Data).FirstOrDefault(r => r.Number == run.Number) is not { } now)
+                continue;
+            if (now.HasFinished)
+                return now;
+            if (now.Reason is { } reason && reason != said)
+                session.Printer.Note($"{now.Name}: {reason}");
+            said = now.Reason;
+        }
+
+        throw new CliException(ExitCode.Error, $"The server closed the event stream before {run.Name} finished.", $"Check its state with: gantry job history {run.Stack}_{run.Service}");
+    }
+
+    private static IReadOnlyList<JobRun> Read(string type, string json) => type switch
+    {
+        "list" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.ListResponseJobRun)?.Items ?? [],
+        "change" when JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventJobRun)?.Item is { } run => [run],
+        _ => [],
+    };
+
+    private int Outcome(JobRun run, string service)
+    {
+        if (run.State != JobRunState.Succeeded)
+            throw new CliException(ExitCode.DeploymentFailed, $"{run.Name} {run.State.ToString().ToLowerInvariant()}: {run.Reason}", $"See its logs with: gantry job logs {service} --run {run.Number}");
+        session.Printer.Line($"{run.Name} succeeded{(run is { StartedAt: { } from, FinishedAt: { } to } ? $" in {AgeFormatter.Short(to - from)}" : "")}.");
+        return ExitCode.Ok;
+    }
+}
+
+/// <summary><c>gantry cron …</c></summary>
+internal static class CronCommands
+{
+    public static Command Create(SharedArguments parts) => new Command("cron", "Manage the schedules of jobs").With(
+        CreateLs(parts),
+        JobCommands.CreateRun(parts, "trigger", "Run a scheduled job now, independently of its schedule, and wait until it has finished"),
+        CreateSuspend(parts, "suspend", "Suspend the schedules of one or more jobs, until you resume them with 'gantry cron resume'"),
+        CreateSuspend(parts, "resume", "Resume the suspended schedules of one or more jobs. Runs that were missed in the meantime are skipped"),
+        JobCommands.CreateHistory(parts));
+
+    private static Command CreateLs(SharedArguments parts)
+    {
+        var stack = parts.OfStack("Only show schedules of this stack");
+        return SharedArguments.List("List the schedules of jobs, with their next and last runs").With(stack).Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Of("jobs"), ("stack", session.Get(stack)), ("scheduled", "true")),
+            () => new ListCommandDefinition<JobItem>(Shape(), ApiJsonContext.Default.ListResponseJobItem, ApiJsonContext.Default.WatchEventJobItem),
+            ct));
+    }
+
+    private static TableDefinition<JobItem> Shape() => new(
+        ApiJsonContext.Default.JobItem,
+        job => job.Id.ToString(),
+        job => job.FullName,
+        [
+            new("NAME", (job, _) => job.FullName),
+            new("SCHEDULE", (job, _) => job.Schedule ?? ""),
+            new("TIME ZONE", (job, _) => job.TimeZone ?? ""),
+            new("NEXT RUN", (job, _) => NextOf(job)),
+            new("LAST RUN", (job, cell) => job.LastRun is { } run ? AgeFormatter.Ago(cell.Now, run.StartedAt ?? run.CreatedAt) : ""),
+            new("LAST RESULT", (job, cell) => job.LastRun is { } run ? cell.Cut($"{run.State}".ToLowerInvariant() + (run.Reason is null ? "" : $": {run.Reason}"), 60) : ""),
+        ],
+        JobTableDefinition.Filters);
+
+    private static string NextOf(JobItem job) =>
+        job.IsSuspended ? "suspended" : job.NextRun is { } next ? $"{next:yyyy-MM-dd HH:mm zzz}{ClockChange(job)}" : "";
+
+    private static string ClockChange(JobItem job) => job.ClockChangeRuns is [var first, ..] runs
+        ? string.Create(CultureInfo.InvariantCulture, $" (clocks change on {first:d MMM}: runs at {string.Join(", ", runs.Select(r => $"{r:HH:mm}"))})")
+        : "";
+
+    private static Command CreateSuspend(SharedArguments parts, string verb, string description)
+    {
+        var services = SharedArguments.Several(parts.Service());
+        return new Command(verb, description).With(services, parts.Common.DryRun)
+            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(services), async service =>
+            {
+                var job = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("services", service, verb)), ApiJsonContext.Default.JobItem, ct);
+                session.Printer.Line(session.IsDryRun ? $"Would {verb} {job.FullName}." : job.FullName);
+                return ExitCode.Ok;
+            }, ct));
+    }
 }

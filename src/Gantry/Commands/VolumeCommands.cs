@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gantry.Client;
 using Gantry.Model.Api;
+using Gantry.Model.Volumes;
 using Gantry.Output;
 
 namespace Gantry.Commands;
@@ -127,4 +128,124 @@ internal static class NetworkCommands
         return new Command("inspect", "Show details of one or more networks").With(networks).Inspects(parts)
             .Does(parts, (session, ct) => session.InspectAsync("networks", session.Get(networks), Listing, ApiJsonContext.Default.NetworkItem, ct));
     }
+}
+
+/// <summary><c>gantry volume backup</c> and <c>gantry volume restore</c></summary>
+internal static class VolumeBackupCommands
+{
+    public static Command CreateBackup(SharedArguments parts)
+    {
+        var (volume, file) = (parts.Volume(), FileOf("File to write, s3://BUCKET/KEY, or - for standard output (default: VOLUME.tar)"));
+        var endpoint = EndpointOption();
+        var node = parts.OfNode("Node to read the volume from, if several nodes have a volume with this name");
+        var pause = new Option<bool>("--pause") { Description = "Pause the containers that use the volume during the backup" };
+        var command = new Command("backup", "Save the content of a volume as a tar file with a checksum. Files that are written during the backup may be incomplete; use --pause to prevent this. "
+            + "To back up a database, stop it first or use its own dump command");
+        return command.With(volume, file, node, pause, endpoint, parts.Common.Silent).Does(parts, async (session, ct) =>
+        {
+            var name = session.Get(volume);
+            var place = new BackupLocation(session.Get(file) ?? $"{name}.tar", session.Get(endpoint), session.Environment);
+            await place.WriteAsync(to => new VolumeBackupClient(session.Api).BackUpAsync(name, session.Get(node), session.Get(pause), to, ct), ct);
+            if (!session.Get(parts.Common.Silent))
+                session.Printer.Note($"Saved volume {name} to {place}.");
+            return ExitCode.Ok;
+        });
+    }
+
+    public static Command CreateRestore(SharedArguments parts)
+    {
+        var (volume, file) = (parts.Volume(), FileOf("Backup to read: a file, s3://BUCKET/KEY, or - for standard input (default: VOLUME.tar)"));
+        var endpoint = EndpointOption();
+        var node = parts.OfNode("Node to write the volume to, if no node or several nodes have a volume with this name");
+        var force = new Option<bool>("--force") { Description = "Restore the volume even if services use it" };
+        var command = new Command("restore", "Replace the content of a volume with a backup. If the backup is damaged, nothing is changed");
+        return command.With(volume, file, node, endpoint, force, parts.Common.Yes, parts.Common.Silent).Does(parts, async (session, ct) =>
+        {
+            var name = session.Get(volume);
+            var place = new BackupLocation(session.Get(file) ?? $"{name}.tar", session.Get(endpoint), session.Environment);
+            await using var from = await place.OpenAsync(ct);
+            if (!session.Get(parts.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, $"Replace all data in volume {name}?", ct))
+                return ExitCode.Error;
+            var holder = await new VolumeBackupClient(session.Api).RestoreAsync(name, session.Get(node), session.Get(force), from, ct);
+            if (!session.Get(parts.Common.Silent))
+                session.Printer.Note($"Restored volume {name} on node {holder}.");
+            return ExitCode.Ok;
+        });
+    }
+
+    private static Option<string?> EndpointOption() => new("--endpoint-url")
+    {
+        Description = "URL of the S3 server, if it is not Amazon S3 (default: AWS_ENDPOINT_URL). Set the access key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        HelpName = "URL",
+    };
+
+    private static Argument<string?> FileOf(string description) => new("FILE") { Description = description, Arity = ArgumentArity.ZeroOrOne };
+}
+
+/// <summary><c>gantry volume rm</c> and <c>gantry volume prune</c></summary>
+internal static class VolumeRemovalCommands
+{
+    // Measuring reads all files of all volumes.
+    private static readonly TimeSpan MeasuredWithin = TimeSpan.FromMinutes(10);
+
+    public static Command CreateRm(SharedArguments parts)
+    {
+        var volumes = SharedArguments.Several(parts.Volume());
+        var node = parts.OfNode("Only remove the volumes from this node (default: from all nodes)");
+        var command = new Command("rm", "Remove one or more volumes and their data. The volumes must not be used by any service") { Aliases = { "remove" } };
+        return command.With(volumes, node, parts.Common.Yes, parts.Common.DryRun).Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(volumes), async name =>
+        {
+            // The preview refuses mistyped and used ones before the question.
+            var preview = await RemoveAsync(session, name, session.Get(node), isDryRun: true, ct);
+            return await RemoveAllAsync(session, [preview], session.Get(node), ct);
+        }, ct));
+    }
+
+    public static Command CreatePrune(SharedArguments parts)
+    {
+        var command = new Command("prune", "Remove all unused volumes of stacks that no longer exist, and their data");
+        return command.With(parts.Common.Yes, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        {
+            var used = (await UsesAsync(session, isMeasured: false, ct)).Where(u => u.Containers > 0).Select(u => u.Name).ToHashSet();
+            var list = await session.Api.GetAsync(ApiPathBuilder.Of("volumes"), ApiJsonContext.Default.ListResponseVolumeItem, ct);
+            var unused = list.Items.Where(v => v.Kept && !used.Contains(v.Name)).ToList();
+            if (unused.Count > 0)
+                return await RemoveAllAsync(session, unused, node: null, ct);
+            session.Printer.Note("Nothing to remove: every volume belongs to a stack or is used by a container.");
+            return ExitCode.Ok;
+        });
+    }
+
+    /// <summary>Asks all nodes for the use of their volumes, and says which did not answer.</summary>
+    /// <param name="isMeasured">With sizes.</param>
+    public static async Task<IReadOnlyList<VolumeDiskUsage>> UsesAsync(CommandContext session, bool isMeasured, CancellationToken ct)
+    {
+        var uses = await session.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Of("volume-uses"), ("size", ApiPathBuilder.Flag(isMeasured))), ApiJsonContext.Default.VolumeDiskUsageResponse, MeasuredWithin, ct);
+        if (uses.Missing.Count > 0)
+            session.Printer.Warning($"No response from {string.Join(", ", uses.Missing)}: volumes on these nodes are not included.");
+        return uses.Items;
+    }
+
+    private static async Task<int> RemoveAllAsync(CommandContext session, List<VolumeItem> volumes, string? node, CancellationToken ct)
+    {
+        var texts = volumes.Select(v => $"{v.Name} from {string.Join(", ", v.Nodes)}").ToList();
+        if (session.IsDryRun)
+        {
+            texts.ForEach(t => session.Printer.Line($"Would remove volume {t}."));
+            return ExitCode.Ok;
+        }
+
+        var question = volumes.Count == 1 ? $"Remove volume {texts[0]} and its data?" : $"Remove {volumes.Count} volumes and their data: {string.Join("; ", texts)}?";
+        if (!session.Get(session.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, question, ct))
+            return ExitCode.Error;
+        return await PerObjectCommandRunner.DoAsync(session, [.. volumes.Select(v => v.Name)], async name =>
+        {
+            var removed = await RemoveAsync(session, name, node, isDryRun: false, ct);
+            session.Printer.Line($"Removed volume {name} from {string.Join(", ", removed.Nodes)}.");
+            return ExitCode.Ok;
+        }, ct);
+    }
+
+    private static Task<VolumeItem> RemoveAsync(CommandContext session, string volume, string? node, bool isDryRun, CancellationToken ct) => session.Api.CallAsync(
+        ApiRequest.Delete(ApiPathBuilder.With(ApiPathBuilder.Of("volumes", volume), ("node", node), ("dryRun", ApiPathBuilder.Flag(isDryRun)))), ApiJsonContext.Default.VolumeItem, ct);
 }

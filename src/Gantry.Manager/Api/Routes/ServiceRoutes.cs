@@ -4,11 +4,13 @@ using System.Text.Json;
 using Gantry.Manager.Api.Streams;
 using Gantry.Manager.Api.Views;
 using Gantry.Manager.Api.Watch;
+using Gantry.Manager.Control;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api.Routes;
 
@@ -72,4 +74,49 @@ internal sealed class ServiceListCache
     public byte[] Of(Snapshot state, Service service) =>
         _pages.GetValue(state, static _ => new ConcurrentDictionary<ServiceId, byte[]>())
             .GetOrAdd(service.Id, static (_, of) => JsonSerializer.SerializeToUtf8Bytes(ServiceItemMapper.Of(of.state, of.service), ApiJsonContext.Default.ServiceItem), (state, service));
+}
+
+internal static class TaskRoutes
+{
+    public static void MapTasks(this ApiRouteTable routes, ControlApiDependencies api)
+    {
+        routes.List(
+            "/v1/tasks",
+            "The current task of each replica and, on request, the stopped and failed ones.",
+            http => WatchableLists.Tasks(FilterOf(http)),
+            [404, 409],
+            ("stack", "Only return tasks of this stack."),
+            ("service", "Only return tasks of this service."),
+            ("node", "Only return tasks on this node."),
+            ("previous", "If true, also returns the stopped and failed tasks of each replica."),
+            ("all", "If true, also returns all stopped and failed tasks, even those of replicas that no longer exist."));
+        routes.One(
+            "/v1/tasks/{task}",
+            "A task.",
+            (http, state) => (TaskItemMapper.Of(state, state.TaskNamed(http.RouteText("task"))), null),
+            ApiJsonContext.Default.TaskItem);
+
+        var logs = new TaskLogResponseWriter(api);
+        var exec = new ExecBridge(api);
+        routes.Read("/v1/tasks/{task}/explanation", "Explains why a task is pending, restarting or unhealthy, and how to fix it.", new ExplanationBuilder(api).OfTaskAsync, ApiJsonContext.Default.Explanation);
+        routes.Stream("/v1/tasks/{task}/logs", LogsRule("The logs of a running or finished task.") with { Problems = [404, 409, 410, 503] }, logs.OfTaskAsync);
+        routes.Stream(
+            "/v1/tasks/{task}/exec",
+            new RouteMetadata(AccessLevel.Write, $"Runs a command in the task's container, over a WebSocket with sub-protocol {ExecBridge.Protocol}.") { ContentType = "application/octet-stream", Problems = [404, 409, 422, 503] },
+            exec.RunAsync,
+            HttpMethods.Get,
+            HttpMethods.Connect);
+
+        TaskFilter FilterOf(HttpContext http)
+        {
+            var state = api.Store.Current;
+            ServiceId? service = http.QueryText("service") is { } name ? state.ServiceNamed(name, http.Features.GetRequiredFeature<Caller>()).Id : null;
+            NodeId? node = http.QueryText("node") is { } host ? state.NodeNamed(host).Id : null;
+            var (isPrevious, isAll) = (http.QueryFlag("previous"), http.QueryFlag("all"));
+            return new TaskFilter(state.StackAsked(http), service, node, isAll ? EndedTaskInclusionMode.All : isPrevious ? EndedTaskInclusionMode.OfSlots : EndedTaskInclusionMode.None);
+        }
+    }
+
+    public static RouteMetadata LogsRule(string summary) =>
+        new(AccessLevel.Read, summary) { Query = TaskLogResponseWriter.Query, Response = typeof(LogLine), ContentType = "application/x-ndjson" };
 }

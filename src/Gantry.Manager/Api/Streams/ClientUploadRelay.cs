@@ -1,3 +1,13 @@
+using System.Net.WebSockets;
+using Gantry.Manager.Control;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
 namespace Gantry.Manager.Api.Streams;
 
 /// <summary>Passes what a client sends on to a worker, while the worker's answers go back.</summary>
@@ -20,5 +30,114 @@ internal static class ClientUploadRelay
         await Task.WhenAll(sending, answering).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (answering.IsFaulted)
             await answering;
+    }
+}
+
+/// <summary>Passes an image from a client to a node; other nodes get it from there when they need it.</summary>
+internal sealed class ImageUploadRelay(ControlApiDependencies api)
+{
+    private static readonly TimeSpan ListedWithin = TimeSpan.FromSeconds(5);
+
+    public async Task RunAsync(HttpContext http, CancellationToken ct)
+    {
+        if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(ImageOffer.Protocol))
+            throw ApiProblemFactory.InvalidRequest($"Images are sent over a WebSocket with sub-protocol {ImageOffer.Protocol}: use 'gantry image push'.");
+        var name = http.QueryText("name");
+        var node = http.QueryText("node") is { } wanted ? api.Store.Current.NodeNamed(wanted) : Choose(api.Store.Current, http.QueryText("id"));
+        await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveImage) { Image = name }, ct);
+        using var socket = await http.WebSockets.AcceptWebSocketAsync(ImageOffer.Protocol);
+        await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        await ClientUploadRelay.PassAsync(client, worker, async clientLeft =>
+        {
+            await client.WriteMessageAsync(await worker.ReadMessageAsync<ImageOfferResponse>(clientLeft), ct);
+            var receipt = await worker.ReadMessageAsync<ImageTransferResult>(clientLeft);
+            if (receipt.Problem is null)
+                await UntilListedAsync(node.Id, receipt.Id, ct);
+            await client.WriteMessageAsync(receipt with { Node = node.Name }, ct);
+        }, api.Time, ct);
+        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
+    }
+
+    /// <returns>A node that has the image already, or else the one with the most free disk space.</returns>
+    private static Node Choose(Snapshot state, string? id) =>
+        state.Nodes
+            .Where(n => n.State == NodeState.Ready)
+            .OrderByDescending(n => id is not null && state.ImagesOn(n.Id)?.Find(id) is not null)
+            .ThenBy(n => n.IsDiskFull || n.Availability != NodeAvailability.Active)
+            .ThenByDescending(n => n.Facts.DiskBytes - n.Usage.DiskUsedBytes)
+            .FirstOrDefault()
+        ?? throw ApiProblemFactory.Refused("No node is ready to receive the image. Run 'gantry node ls' to see why.");
+
+    // Other nodes find it only then, and a deploy may follow at once.
+    private async Task UntilListedAsync(NodeId node, string image, CancellationToken ct)
+    {
+        using var patience = new CancellationTokenSource(ListedWithin, api.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        while (api.Store.Current is var state && state.ImagesOn(node)?.Find(image) is null && !patience.IsCancellationRequested)
+            await api.Store.ChangedAsync(state.Revision, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+}
+
+/// <summary>Passes the content of a volume between a client and the node that holds it.</summary>
+internal sealed class VolumeBackupRelay(ControlApiDependencies api)
+{
+    public async Task BackUpAsync(HttpContext http, CancellationToken ct)
+    {
+        var volume = http.RouteText("volume");
+        http.RefuseUse(StackHostPrivilegeDetector.OfVolume(api.Store.Current, volume));
+        var (node, isPaused) = (VolumeLocator.ToRead(api.Store.Current, volume, http.QueryText("node")), http.QueryFlag("pause"));
+        await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume) { Volume = volume, IsPaused = isPaused }, ct);
+        var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
+        if (receipt.Problem is { } problem)
+            throw ApiProblemFactory.Refused($"Node {node.Name} cannot read volume {volume}: {problem}");
+        if (isPaused && !receipt.IsPaused)
+            throw ApiProblemFactory.Refused($"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause.");
+        http.Response.ContentType = "application/x-tar";
+        try
+        {
+            await new ChunkedStreamReader(worker).CopyToAsync(http.Response.Body, ct);
+        }
+        catch (WorkerConnectionException)
+        {
+            // Aborted, not ended: the client sees that its copy is incomplete.
+            http.Abort();
+        }
+    }
+
+    public async Task RestoreAsync(HttpContext http, CancellationToken ct)
+    {
+        http.RefuseUse(StackHostPrivilegeDetector.OfVolume(api.Store.Current, http.RouteText("volume")));
+        if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(VolumeOperationResult.Protocol))
+            throw ApiProblemFactory.InvalidRequest($"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'.");
+        var (volume, isForced) = (http.RouteText("volume"), http.QueryFlag("force"));
+        var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.QueryText("node"));
+        if (!isForced && VolumeLocator.InUse(api.Store.Current, volume, node) is { } used)
+            throw ApiProblemFactory.Refused(used);
+        await using var worker = await api.Streams.OpenAsync(
+            node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume) { Volume = volume, IsForced = isForced }, ct);
+        using var socket = await http.WebSockets.AcceptWebSocketAsync(VolumeOperationResult.Protocol);
+        await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        await ClientUploadRelay.PassAsync(client, worker, async clientLeft =>
+        {
+            var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
+            if (receipt.Problem is null)
+                await RecordAsync(volume, node, http.Features.GetRequiredFeature<Caller>().Actor, ct);
+            await client.WriteMessageAsync(receipt with { Node = node.Name }, ct);
+        }, api.Time, ct);
+        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
+    }
+
+    // Services go to the restored data, and not back to an older copy on a node that was lost.
+    private async Task RecordAsync(string volume, Node node, Actor actor, CancellationToken ct)
+    {
+        var restored = new ClusterEvent(api.Time.GetUtcNow(), EventType.VolumeRestored, $"{actor} restored volume {volume} on node {node.Name} from a backup.") { NodeId = node.Id, Actor = actor.Name, Address = actor.Address };
+        await api.Store.UpdateAsync(
+            tx =>
+            {
+                if (tx.State.FindVolume(volume) is { } known && !known.Nodes.Contains(node.Id))
+                    tx.Put(known with { Nodes = [.. known.Nodes.Where(n => tx.State.Find(n) is { State: not NodeState.Down }), node.Id] });
+                tx.AddEvent(restored);
+            },
+            ct);
     }
 }

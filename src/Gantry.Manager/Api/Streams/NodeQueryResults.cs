@@ -1,5 +1,10 @@
 using Gantry.Manager.Control;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Api.Streams;
@@ -34,5 +39,90 @@ internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> 
         {
             return null;
         }
+    }
+}
+
+/// <summary>Asks all nodes how their networks are, and finds what does not agree.</summary>
+internal sealed class NetworkStatusCollector(ControlApiDependencies api)
+{
+    private const int LongestAnswer = 1 << 24;
+
+    /// <param name="service">Full name; null: all services.</param>
+    public async Task<ClusterNetworkStatus> ReadAsync(string? service, CancellationToken ct)
+    {
+        var answers = await NodeQueryResults<NodeNetworkStatus>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.NetworkStatus), LongestAnswer, ct);
+        var known = answers.All.Select(a => a.Answer with { Node = a.Node.Name }).ToList();
+        return new ClusterNetworkStatus(
+            known,
+            [.. NetworkConsistencyCheck.Of(api.Store.Current, known).Where(f => service is null || f.Service is null || f.Service == service)],
+            answers.Missing);
+    }
+}
+
+/// <summary>Compares where nodes lead clients with the containers that run. Pure.</summary>
+internal static class NetworkConsistencyCheck
+{
+    public static IEnumerable<NetworkInconsistency> Of(Snapshot state, IReadOnlyList<NodeNetworkStatus> nodes)
+    {
+        var serving = state.Services.ToDictionary(
+            s => s.FullName, s => state.TasksOf(s.Id).Where(t => t.Serves(s.ServingRevision)).SelectMany(t => t.Observed.Addresses).ToList());
+        return nodes.SelectMany(node => OfMesh(node).Concat(OfContainers(state, node)).Concat(OfServices(state, node, nodes, serving)));
+    }
+
+    private static IEnumerable<NetworkInconsistency> OfMesh(NodeNetworkStatus node)
+    {
+        if (node.Problem is { } problem)
+            yield return new NetworkInconsistency(node.Node, null, $"{node.Node}: {problem}");
+        foreach (var peer in node.Peers.Where(p => p.RoundTripMilliseconds is null))
+        {
+            var where = peer.Endpoint is { } endpoint ? $" at {endpoint}" : "";
+            yield return new NetworkInconsistency(node.Node, null, $"Node {node.Node} gets no response from {peer.Node}{where} over the mesh network. Check that this address is correct, and that the firewall on {peer.Node} allows its UDP port.");
+        }
+    }
+
+    private static IEnumerable<NetworkInconsistency> OfContainers(Snapshot state, NodeNetworkStatus node)
+    {
+        var running = node.Containers.Select(c => c.Address).ToHashSet();
+        return from task in state.FindNode(node.Node) is { } known ? state.TasksOn(known.Id) : []
+               where task.IsInService
+               from address in task.Observed.Addresses
+               where !running.Contains(address.Address)
+               select new NetworkInconsistency(
+                   node.Node, $"{task.Stack}_{task.Service}", $"{task.Name} should be running on {node.Node} with the IP address {address.Address}, but no container there has this address.");
+    }
+
+    private static IEnumerable<NetworkInconsistency> OfServices(
+        Snapshot state, NodeNetworkStatus node, IReadOnlyList<NodeNetworkStatus> nodes, Dictionary<string, List<TaskAddress>> serving)
+    {
+        var reachable = node.Peers.Where(p => p.RoundTripMilliseconds is not null).Select(p => p.Node).Append(node.Node).ToHashSet();
+        var running = nodes.Where(n => reachable.Contains(n.Node)).SelectMany(n => n.Containers).Select(c => c.Address).ToHashSet();
+        var own = node.Containers.Select(c => c.Address).ToHashSet();
+        foreach (var answer in node.Services)
+        {
+            var spans = state.FindNetwork(answer.Network) is { Spec.SpansNodes: true };
+            var expected = (serving.GetValueOrDefault(answer.Service) ?? [])
+                .Where(a => a.Network == answer.Network && (spans ? running : own).Contains(a.Address)).Select(a => a.Address).Order(StringComparer.Ordinal).ToList();
+            if (!answer.Names.SequenceEqual(expected))
+                yield return new NetworkInconsistency(node.Node, answer.Service, $"On {node.Node}, DNS resolves {answer.Service} to {Text(answer.Names)}, but its healthy replicas on network {answer.Network} have {Text(expected)}.");
+            if (answer.VirtualAddress is { } address && !answer.Targets.SequenceEqual(expected))
+                yield return new NetworkInconsistency(node.Node, answer.Service, $"On {node.Node}, the virtual IP {address} of {answer.Service} forwards to {Text(answer.Targets)}, but its healthy replicas on network {answer.Network} have {Text(expected)}.");
+        }
+    }
+
+    private static string Text(IReadOnlyList<string> addresses) => addresses.Count == 0 ? "no address" : string.Join(", ", addresses);
+}
+
+/// <summary>Asks all nodes for the use of their volumes.</summary>
+internal sealed class VolumeDiskUsageCollector(ControlApiDependencies api)
+{
+    // A hundred bytes each: enough for ten thousand volumes.
+    private const int LongestAnswer = 1 << 20;
+
+    public async Task<VolumeDiskUsageResponse> ReadAsync(bool isMeasured, CancellationToken ct)
+    {
+        var answers = await NodeQueryResults<IReadOnlyList<VolumeDiskUsage>>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.VolumeUses) { IsMeasured = isMeasured }, LongestAnswer, ct);
+        return new VolumeDiskUsageResponse(
+            [.. answers.All.SelectMany(a => a.Answer.Select(v => v with { Node = a.Node.Name })).OrderBy(v => v.Name, StringComparer.Ordinal).ThenBy(v => v.Node, StringComparer.Ordinal)],
+            answers.Missing);
     }
 }
