@@ -50,11 +50,11 @@ internal sealed class DockerEngine : IEngine, IDisposable
         new EngineCallDescription("return its system information"), HttpMethod.Get, EngineApiPath.Of("info"), body: null,
         DockerJsonContext.Default.EngineInfo, ct);
 
-    public Task CheckLoginAsync(RegistryLogin login, CancellationToken ct)
+    public Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct)
     {
         var call = new EngineCallDescription("log in to registry", login.Server);
         DockerImageApi.RefuseLinkLocal(call, $"{login.Server}/");
-        return _http.SendAsync(call, HttpMethod.Post, EngineApiPath.Of("auth"), EngineRequestBody.From(login, DockerJsonContext.Default.RegistryLogin), ct);
+        return _http.SendAsync(call, HttpMethod.Post, EngineApiPath.Of("auth"), EngineRequestBody.From(login, DockerJsonContext.Default.EngineRegistryAuth), ct);
     }
 
     public async IAsyncEnumerable<EngineEvent> EventsAsync(

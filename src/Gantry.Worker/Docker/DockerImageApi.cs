@@ -18,7 +18,7 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
             DockerJsonContext.Default.ImageSummaries, ct);
 
     public async IAsyncEnumerable<PullProgress> PullAsync(
-        string image, string? platform, RegistryLogin? login, [EnumeratorCancellation] CancellationToken ct)
+        string image, string? platform, EngineRegistryAuth? login, [EnumeratorCancellation] CancellationToken ct)
     {
         var call = new EngineCallDescription("pull image", image);
         var path = EngineApiPath.Of("images", "create").With("fromImage", ReferenceFor(call, image)).With("platform", platform);
@@ -29,7 +29,7 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
             yield return progress;
     }
 
-    public Task<DistributionInspectResponse> InspectInRegistryAsync(string image, RegistryLogin? login, CancellationToken ct)
+    public Task<DistributionInspectResponse> InspectInRegistryAsync(string image, EngineRegistryAuth? login, CancellationToken ct)
     {
         var call = new EngineCallDescription("get the registry digest of image", image);
         return http.SendAsync(

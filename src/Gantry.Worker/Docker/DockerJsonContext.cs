@@ -6,7 +6,7 @@ namespace Gantry.Worker.Docker;
 /// <summary>The engine's JSON: its own (Pascal case) names, null members left out, unknown ones ignored.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(Dictionary<string, IReadOnlyList<string>>), TypeInfoPropertyName = "FilterTerms")]
-[JsonSerializable(typeof(RegistryLogin))]
+[JsonSerializable(typeof(EngineRegistryAuth))]
 [JsonSerializable(typeof(EngineError))]
 [JsonSerializable(typeof(EngineVersion))]
 [JsonSerializable(typeof(EngineInfo))]

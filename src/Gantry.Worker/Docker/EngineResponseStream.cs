@@ -76,6 +76,6 @@ internal sealed record EngineRequestBody(HttpContent? Content, string? RegistryA
         new(new StreamContent(tar) { Headers = { ContentType = new MediaTypeHeaderValue("application/x-tar") } });
 
     /// <returns>Null if there is no login to send.</returns>
-    public static EngineRequestBody? FromLogin(RegistryLogin? login) =>
+    public static EngineRequestBody? FromLogin(EngineRegistryAuth? login) =>
         login is null ? null : new EngineRequestBody(Content: null, login.ToHeader());
 }

@@ -31,7 +31,7 @@ internal interface IEngine
     /// The status is unreliable: engine 20.10 returns 500 for a wrong password at a registry on loopback. The reason
     /// contains the registry's 401.
     /// </exception>
-    Task CheckLoginAsync(RegistryLogin login, CancellationToken ct);
+    Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct);
 
     /// <summary>
     /// Streams events as they happen, without end. Treat them as hints: the engine keeps only its last 256 and none
@@ -125,13 +125,13 @@ internal interface IEngineImageApi
     /// <param name="login">Null pulls anonymously.</param>
     /// <exception cref="EngineException">The registry denied access, does not have the image or cannot be reached; or
     /// it sent nothing for the idle timeout.</exception>
-    IAsyncEnumerable<PullProgress> PullAsync(string image, string? platform, RegistryLogin? login, CancellationToken ct);
+    IAsyncEnumerable<PullProgress> PullAsync(string image, string? platform, EngineRegistryAuth? login, CancellationToken ct);
 
     /// <summary>Asks the registry which image a tag currently refers to; nothing is pulled.</summary>
     /// <param name="login">Null asks anonymously.</param>
     /// <exception cref="EngineException">The registry denied access, does not have the image or cannot be reached. The
     /// status is unreliable: registries differ.</exception>
-    Task<DistributionInspectResponse> InspectInRegistryAsync(string image, RegistryLogin? login, CancellationToken ct);
+    Task<DistributionInspectResponse> InspectInRegistryAsync(string image, EngineRegistryAuth? login, CancellationToken ct);
 
     /// <exception cref="EngineException">409 a container uses it.</exception>
     Task RemoveAsync(string image, bool force, CancellationToken ct);

@@ -12,7 +12,7 @@ namespace Gantry.Worker.Docker;
 /// <param name="loginFor">Returns the cluster's login for a registry host; called for each pull and never stored.</param>
 internal sealed partial class NodeImagePuller(
     IEngine engine,
-    Func<string, CancellationToken, Task<RegistryLogin?>> loginFor,
+    Func<string, CancellationToken, Task<EngineRegistryAuth?>> loginFor,
     ImageTransferClient transfers,
     PulledImages pulled,
     TimeProvider time,

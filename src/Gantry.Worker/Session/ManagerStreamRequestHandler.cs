@@ -119,8 +119,8 @@ internal sealed partial class ManagerStreamRequestHandler(
         }
     }
 
-    private static RegistryLogin? LoginOf(WorkerStreamRequest request) =>
-        request.Login is { } login ? RegistryLogin.Of(login) : null;
+    private static EngineRegistryAuth? LoginOf(WorkerStreamRequest request) =>
+        request.Login is { } login ? EngineRegistryAuth.Of(login) : null;
 
     [LoggerMessage(LogLevel.Warning, "A {Kind} stream ended unexpectedly: {Reason}")]
     private partial void LogBroken(WorkerStreamType kind, string reason);

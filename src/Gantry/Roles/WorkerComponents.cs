@@ -82,9 +82,9 @@ internal sealed class WorkerComponents : IDisposable
             link, Identity, _node, Tasks, Routes, mesh, Ingress, collection, vitals, answers, contact, time, logs.CreateLogger<WorkerSession>());
         Parts = [memory, Tasks, Engine, dns, mesh, Routes, Ingress, host, usage, collection, imageWatch, new ManagerDisconnectMonitor(contact, Tasks, time), Session];
 
-        async Task<RegistryLogin?> LoginForAsync(string host, CancellationToken ct)
+        async Task<EngineRegistryAuth?> LoginForAsync(string host, CancellationToken ct)
         {
-            return await link.LoginForAsync(Identity.Id, host, ct) is { } login ? RegistryLogin.Of(login) : null;
+            return await link.LoginForAsync(Identity.Id, host, ct) is { } login ? EngineRegistryAuth.Of(login) : null;
         }
     }
 

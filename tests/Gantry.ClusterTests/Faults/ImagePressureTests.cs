@@ -23,7 +23,7 @@ public sealed class ImagePressureTests
         await using var engine = await OwnEngine.StartAsync(ct, dataRoot: disk.Folder);
         var pulled = new PulledImages([], _ => { });
         var images = new NodeImagePuller(
-            engine.Engine, (_, _) => Task.FromResult<RegistryLogin?>(registry.Login),
+            engine.Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login),
             new ImageTransferClient(engine.Engine, _ => throw new WorkerConnectionException("There is no manager."), Path.GetTempPath(), TimeProvider.System), pulled, TimeProvider.System, NullLogger<NodeImagePuller>.Instance);
         using var collection = new ImageGarbageCollector(
             engine.Engine, pulled, HostDiskUsageReader.UsedShare, TimeProvider.System, NullLogger<ImageGarbageCollector>.Instance);

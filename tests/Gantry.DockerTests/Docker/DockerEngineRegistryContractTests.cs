@@ -9,7 +9,7 @@ public sealed class DockerEngineRegistryContractTests(LocalEngine local) : Engin
 
     private protected override IEngine Engine => local.Engine;
 
-    private protected override RegistryLogin Login => _registry.Login;
+    private protected override EngineRegistryAuth Login => _registry.Login;
 
     public override async ValueTask InitializeAsync() => _registry = await LocalRegistry.StartAsync(TestContext.Current.CancellationToken);
 

@@ -135,7 +135,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     [Fact]
     public async Task A_login_at_a_registry_that_is_not_there_is_refused_without_telling_the_password()
     {
-        var login = new RegistryLogin("127.0.0.1:1", "anna", "hunter2");
+        var login = new EngineRegistryAuth("127.0.0.1:1", "anna", "hunter2");
 
         var e = await Assert.ThrowsAsync<EngineException>(() => local.Engine.CheckLoginAsync(login, Ct));
 
@@ -146,7 +146,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _scope.DisposeAsync();
 
-    private async Task PullAsync(string image, RegistryLogin? login)
+    private async Task PullAsync(string image, EngineRegistryAuth? login)
     {
         await foreach (var _ in Images.PullAsync(image, platform: null, login, Ct))
         {

@@ -67,7 +67,7 @@ public sealed class DockerRegistryTests(LocalEngine local)
         Assert.DoesNotContain("guess", pull.ToString() + asked + login);
     }
 
-    private async Task<List<PullProgress>> PullAsync(string image, RegistryLogin? login)
+    private async Task<List<PullProgress>> PullAsync(string image, EngineRegistryAuth? login)
     {
         var seen = new List<PullProgress>();
         await foreach (var progress in Images.PullAsync(image, platform: null, login, Ct))

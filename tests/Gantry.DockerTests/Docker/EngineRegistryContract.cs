@@ -13,7 +13,7 @@ public abstract class EngineRegistryContract : IAsyncLifetime
     private protected abstract IEngine Engine { get; }
 
     /// <summary>For the registry of <see cref="Image"/>.</summary>
-    private protected abstract RegistryLogin Login { get; }
+    private protected abstract EngineRegistryAuth Login { get; }
 
     public abstract ValueTask InitializeAsync();
 

@@ -11,7 +11,7 @@ public sealed class SimulatedEngineRegistryContractTests : EngineRegistryContrac
 
     private protected override IEngine Engine => _engine;
 
-    private protected override RegistryLogin Login { get; } = new("r.example:5000", "anna", "anything");
+    private protected override EngineRegistryAuth Login { get; } = new("r.example:5000", "anna", "anything");
 
     public override ValueTask InitializeAsync() => ValueTask.CompletedTask;
 

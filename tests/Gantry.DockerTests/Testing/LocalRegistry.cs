@@ -56,7 +56,7 @@ internal sealed class LocalRegistry : IAsyncDisposable
 
     public string Host { get; }
 
-    public RegistryLogin Login => new(Host, UserName, Password);
+    public EngineRegistryAuth Login => new(Host, UserName, Password);
 
     public static async Task<LocalRegistry> StartAsync(CancellationToken ct)
     {

@@ -18,12 +18,12 @@ internal sealed class RealWorker : IAsyncDisposable
     private readonly string _cluster = "gt" + RandomNumberGenerator.GetHexString(14, lowercase: true);
     private readonly IdGenerator _ids = IdGenerator.Secure();
 
-    public RealWorker(IEngine engine, Func<string, CancellationToken, Task<RegistryLogin?>>? loginFor = null)
+    public RealWorker(IEngine engine, Func<string, CancellationToken, Task<EngineRegistryAuth?>>? loginFor = null)
     {
         _engine = engine;
         Pulled = new PulledImages([], _ => { });
         var images = new NodeImagePuller(
-            engine, loginFor ?? ((_, _) => Task.FromResult<RegistryLogin?>(null)),
+            engine, loginFor ?? ((_, _) => Task.FromResult<EngineRegistryAuth?>(null)),
             new ImageTransferClient(engine, _ => throw new WorkerConnectionException("There is no manager."), Path.GetTempPath(), TimeProvider.System), Pulled, TimeProvider.System, NullLogger<NodeImagePuller>.Instance);
         Node = new TaskRunnerContext(
             engine, _cluster, images, new NodeNetworkProvisioner(engine, _cluster, UsedSubnetDetector.OfInterfaces, _ => { }), new NodeVolumeProvisioner(engine, _cluster),

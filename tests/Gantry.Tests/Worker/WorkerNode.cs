@@ -34,7 +34,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         Engine = new SimulatedEngine(Time, "n1");
         Pulled = new PulledImages([], _ => { });
         var images = new NodeImagePuller(
-            Engine, (_, _) => Task.FromResult<RegistryLogin?>(null), new ImageTransferClient(Engine, ct => ImageStreams(ct), Path.GetTempPath(), Time), Pulled, Time, NullLogger<NodeImagePuller>.Instance);
+            Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(null), new ImageTransferClient(Engine, ct => ImageStreams(ct), Path.GetTempPath(), Time), Pulled, Time, NullLogger<NodeImagePuller>.Instance);
         Node = new TaskRunnerContext(
             Engine, Cluster, images, new NodeNetworkProvisioner(Engine, Cluster, () => Interfaces, Learn), new NodeVolumeProvisioner(Engine, Cluster),
             new ProbeRunner(Engine, Time), new TaskStatusOutbox(), new ContainerStartLimiter(4), new WorkerIdentity(IdGenerator.Seeded(8).NextNode(), "n1", "192.0.2.1"))

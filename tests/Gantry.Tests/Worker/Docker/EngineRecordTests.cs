@@ -53,7 +53,7 @@ public sealed class EngineRecordTests
     [Fact]
     public void A_login_travels_as_url_safe_base64_json_and_never_prints_its_password()
     {
-        var login = new RegistryLogin("registry.test:5000", "anna", "p?>~");
+        var login = new EngineRegistryAuth("registry.test:5000", "anna", "p?>~");
 
         var json = Encoding.UTF8.GetString(Convert.FromBase64String(login.ToHeader().Replace('-', '+').Replace('_', '/')));
 

@@ -125,7 +125,7 @@ internal sealed class SimulatedEngine : IEngine
         return Info;
     }
 
-    public async Task CheckLoginAsync(RegistryLogin login, CancellationToken ct)
+    public async Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct)
     {
         var call = new EngineCallDescription("log in to registry", login.Server);
         await Gate.EnterAsync(call, ct);

@@ -69,7 +69,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     }
 
     public async IAsyncEnumerable<PullProgress> PullAsync(
-        string image, string? platform, RegistryLogin? login, [EnumeratorCancellation] CancellationToken ct)
+        string image, string? platform, EngineRegistryAuth? login, [EnumeratorCancellation] CancellationToken ct)
     {
         var call = new EngineCallDescription("pull image", image);
         await state.Gate.EnterAsync(call, ct, state.Gate.Deadlines.PullSilence);
@@ -98,7 +98,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         yield return new PullProgress { Status = $"Status: Downloaded newer image for {reference}" };
     }
 
-    public async Task<DistributionInspectResponse> InspectInRegistryAsync(string image, RegistryLogin? login, CancellationToken ct)
+    public async Task<DistributionInspectResponse> InspectInRegistryAsync(string image, EngineRegistryAuth? login, CancellationToken ct)
     {
         var call = new EngineCallDescription("get the registry digest of image", image);
         await state.Gate.EnterAsync(call, ct);
