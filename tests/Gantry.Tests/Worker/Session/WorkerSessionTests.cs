@@ -108,6 +108,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         var isStoring = false;
         _link.Storing = _ =>
         {
+            // Only this call: for another one the end of the test would wait, on a clock that stands still.
+            _link.Storing = _ => Task.CompletedTask;
             isStoring = true;
             return new TaskCompletionSource().Task;
         };
