@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 
@@ -62,7 +61,7 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector log)
         ["configs.*.labels"] = ListNormalizer.ToMap,
     };
 
-    private FrozenSet<string>? _above;
+    private HashSet<string>? _above;
 
     /// <summary>Leaves texts with variables unchanged, because their long form is unknown until the variables are replaced.</summary>
     public bool LeavesVariables { get; init; }

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 
@@ -14,24 +13,21 @@ internal sealed class ComposeKeyTable<T>(string place, IReadOnlyDictionary<strin
 {
     private const string OwnExtension = "x-gantry";
 
-    private readonly FrozenDictionary<string, Action<T, YamlValue>> _keys = keys.ToFrozenDictionary(StringComparer.Ordinal);
-    private readonly FrozenSet<string> _later = later.ToFrozenSet(StringComparer.Ordinal);
-
     public string Place => place;
 
-    public IEnumerable<string> Keys => _keys.Keys.Order(StringComparer.Ordinal);
+    public IEnumerable<string> Keys => keys.Keys.Order(StringComparer.Ordinal);
 
-    public IEnumerable<string> Refused => _later.Order(StringComparer.Ordinal);
+    public IEnumerable<string> Refused => later.Order(StringComparer.Ordinal);
 
     /// <summary>Also true for unsupported keys of the specification.</summary>
-    public bool Knows(string key) => _keys.ContainsKey(key) || _later.Contains(key);
+    public bool Knows(string key) => keys.ContainsKey(key) || later.Contains(key);
 
     /// <summary>Reads the mapping's keys. Members with the value null are ignored.</summary>
     public void Read(YamlValue map, T target)
     {
         foreach (var (entry, value) in map.Members())
         {
-            if (_keys.TryGetValue(entry.Key, out var read))
+            if (keys.TryGetValue(entry.Key, out var read))
             {
                 if (!entry.Value.IsNull)
                     read(target, value);
@@ -43,21 +39,21 @@ internal sealed class ComposeKeyTable<T>(string place, IReadOnlyDictionary<strin
         }
     }
 
-    private string CodeFor(string key) => _later.Contains(key) ? "unsupported_key" : "unknown_key";
+    private string CodeFor(string key) => later.Contains(key) ? "unsupported_key" : "unknown_key";
 
     private string MessageFor(string key, string path)
     {
         var where = path.Length == 0 ? "at the top level" : $"in {path}";
-        return _later.Contains(key)
+        return later.Contains(key)
             ? $"The key {ComposeProblemCollector.Quote(key)} {where} is not supported by this version of Gantry."
             : $"Unknown key {ComposeProblemCollector.Quote(key)} {where}.";
     }
 
     private string? HintFor(YamlMappingEntry entry)
     {
-        if (_later.Contains(entry.Key))
+        if (later.Contains(entry.Key))
             return UnsupportedKeys.HintFor(place, entry.Key);
-        return MisplacedKeyAdvisor.For(entry.Key, entry.Value, place, _keys.Keys);
+        return MisplacedKeyAdvisor.For(entry.Key, entry.Value, place, keys.Keys);
     }
 }
 
@@ -201,7 +197,7 @@ internal static class SupportedComposeKeys
 /// <summary>Keys of the specification that Gantry rejects, each with an alternative.</summary>
 internal static class UnsupportedKeys
 {
-    private static readonly FrozenDictionary<string, string> Hints = new Dictionary<string, string>
+    private static readonly Dictionary<string, string> Hints = new()
     {
         [".models"] = "Run the model as a separate service, and pass its address to the other services with `environment`.",
         ["networks.*.ipam.options"] = "Gantry assigns addresses itself: only use `config` with a `subnet`.",
@@ -222,10 +218,10 @@ internal static class UnsupportedKeys
         ["services.*.provider"] = "A provider is a program that runs on the client. Run it before the deploy, and pass its output with `environment`.",
         ["services.*.use_api_socket"] = "Mount the Docker socket: `volumes: [/var/run/docker.sock:/var/run/docker.sock]`. This gives the container root access to the node.",
         ["services.*.volumes[].image"] = "Gantry does not support image mounts. Copy the files into a volume or into the image of the service.",
-    }.ToFrozenDictionary(StringComparer.Ordinal);
+    };
 
     // Linux has only one isolation technology, "default". The engine compares without case.
-    private static readonly FrozenSet<string> OnlyDefault = FrozenSet.ToFrozenSet(["services.*.build.isolation", "services.*.isolation"]);
+    private static readonly HashSet<string> OnlyDefault = ["services.*.build.isolation", "services.*.isolation"];
 
     /// <summary>Whether the key only asks for the default behaviour.</summary>
     public static bool SaysNothing(string place, YamlMappingEntry entry) =>

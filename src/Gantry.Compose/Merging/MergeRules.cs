@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Gantry.Compose.Reading;
 
 namespace Gantry.Compose.Merging;
@@ -9,7 +8,7 @@ namespace Gantry.Compose.Merging;
 /// </summary>
 internal static class MergeRules
 {
-    public static readonly FrozenDictionary<string, MergeRule> ByPlace = new Dictionary<string, MergeRule>
+    public static readonly IReadOnlyDictionary<string, MergeRule> ByPlace = new Dictionary<string, MergeRule>
     {
         ["services.*.command"] = new MergeRule.Replace(),
         ["services.*.entrypoint"] = new MergeRule.Replace(),
@@ -49,7 +48,7 @@ internal static class MergeRules
         ["services.*.tmpfs"] = new MergeRule.KeyedList(n => Text(n)?.Split(':')[0]),
         ["services.*.volumes"] = new MergeRule.KeyedList(n => Member(n, "target")?.TrimEnd('/')),
         ["networks.*.ipam.config"] = new MergeRule.KeyedList(n => Member(n, "subnet"), MergesItems: true),
-    }.ToFrozenDictionary(StringComparer.Ordinal);
+    };
 
     private static string? Text(YamlNode node) => (node as YamlNode.Scalar)?.Text;
 

@@ -1,5 +1,3 @@
-using System.Collections.Frozen;
-
 namespace Gantry.Compose.Reading;
 
 /// <summary>
@@ -10,7 +8,7 @@ internal static class ComposeKeyPathPattern
 {
     public const string Root = "";
 
-    private static readonly FrozenSet<string> MapsByName = FrozenSet.ToFrozenSet(
+    private static readonly HashSet<string> MapsByName =
     [
         "services",
         "networks",
@@ -23,7 +21,7 @@ internal static class ComposeKeyPathPattern
         "services.*.ulimits",
         "services.*.build.ulimits",
         "services.*.models",
-    ]);
+    ];
 
     public static string Child(string pattern, string key)
     {
@@ -33,7 +31,7 @@ internal static class ComposeKeyPathPattern
     }
 
     /// <summary>Returns all parents of these places, so that a tree walk can skip everything else.</summary>
-    public static FrozenSet<string> Above(IEnumerable<string> patterns)
+    public static HashSet<string> Above(IEnumerable<string> patterns)
     {
         var above = new HashSet<string>(StringComparer.Ordinal) { Root };
         foreach (var pattern in patterns)
@@ -42,6 +40,6 @@ internal static class ComposeKeyPathPattern
                 above.Add(pattern[..dot]);
         }
 
-        return above.ToFrozenSet(StringComparer.Ordinal);
+        return above;
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Gantry.Model.Ingress;
 
 namespace Gantry.Ingress.Routing;
@@ -13,8 +12,8 @@ internal sealed class IngressRouteTable
 
     private const string Wildcard = "*.";
 
-    private readonly FrozenDictionary<string, PathPrefixRoute[]> _exact;
-    private readonly FrozenDictionary<string, PathPrefixRoute[]> _wildcards;
+    private readonly Dictionary<string, PathPrefixRoute[]> _exact;
+    private readonly Dictionary<string, PathPrefixRoute[]> _wildcards;
     private readonly PathPrefixRoute[] _everyHost;
 
     /// <param name="routes">If two of them are for the same host and path, the first one counts.</param>
@@ -25,8 +24,8 @@ internal sealed class IngressRouteTable
             .GroupBy(r => r.host, r => r.route, StringComparer.Ordinal)
             .ToDictionary(g => g.Key, g => EntriesOf(g), StringComparer.Ordinal);
         _everyHost = byHost.GetValueOrDefault("") ?? [];
-        _exact = byHost.Where(h => h.Key.Length > 0 && !h.Key.StartsWith(Wildcard, StringComparison.Ordinal)).ToFrozenDictionary(StringComparer.Ordinal);
-        _wildcards = byHost.Where(h => h.Key.StartsWith(Wildcard, StringComparison.Ordinal)).ToFrozenDictionary(h => h.Key[Wildcard.Length..], h => h.Value, StringComparer.Ordinal);
+        _exact = byHost.Where(h => h.Key.Length > 0 && !h.Key.StartsWith(Wildcard, StringComparison.Ordinal)).ToDictionary(StringComparer.Ordinal);
+        _wildcards = byHost.Where(h => h.Key.StartsWith(Wildcard, StringComparison.Ordinal)).ToDictionary(h => h.Key[Wildcard.Length..], h => h.Value, StringComparer.Ordinal);
     }
 
     /// <param name="host">As sent by the client, without port.</param>

@@ -1,4 +1,4 @@
-using System.Collections.Frozen;
+using System.Collections.ObjectModel;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
@@ -26,7 +26,7 @@ internal sealed record ReconcileContext(
     public bool IsPlan { get; init; }
 
     /// <summary>Returns the running tasks of a replicated service that its placement rules no longer allow on their node.</summary>
-    public Func<Service, IReadOnlySet<TaskId>> MisplacedOf { get; init; } = _ => FrozenSet<TaskId>.Empty;
+    public Func<Service, IReadOnlySet<TaskId>> MisplacedOf { get; init; } = _ => ReadOnlySet<TaskId>.Empty;
 
     /// <summary>Returns what a global service without any node waits for, for people; null for any other service.</summary>
     public Func<Service, string?> MissingNodeOf { get; init; } = _ => null;

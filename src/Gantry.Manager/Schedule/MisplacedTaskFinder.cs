@@ -1,4 +1,4 @@
-using System.Collections.Frozen;
+using System.Collections.ObjectModel;
 using Gantry.Manager.Schedule.Filters;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -20,7 +20,7 @@ internal static class MisplacedTaskFinder
     {
         var placement = service.Spec.Placement;
         if (service.Spec.Mode != ServiceMode.Replicated || placement is { Constraints.Count: 0, Platform: null, MaxReplicasPerNode: 0, Affinities.Count: 0, AntiAffinities.Count: 0 })
-            return FrozenSet<TaskId>.Empty;
+            return ReadOnlySet<TaskId>.Empty;
 
         var rules = new LoadIndependentNodeRequirements(placement);
         var placed = state.TasksOf(service.Id).Where(t => t is { IsLive: true, NodeId: not null } && t.Revision == service.Revision).ToList();
