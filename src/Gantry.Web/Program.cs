@@ -10,8 +10,14 @@ var builder = WebAssemblyHostBuilder.CreateDefault(args);
 builder.RootComponents.Add<App>("#app");
 builder.RootComponents.Add<HeadOutlet>("head::after");
 
-// The buttons of a page are at its top right, where messages would cover the one that is needed next.
-builder.Services.AddMudServices(options => options.SnackbarConfiguration.PositionClass = Defaults.Classes.Position.BottomCenter);
+builder.Services.AddMudServices(options =>
+{
+    // The buttons of a page are at its top right, where messages would cover the one that is needed next.
+    options.SnackbarConfiguration.PositionClass = Defaults.Classes.Position.BottomCenter;
+
+    // By default a message fades in for one second and out for two, in which it is too pale to read.
+    (options.SnackbarConfiguration.ShowTransitionDuration, options.SnackbarConfiguration.HideTransitionDuration, options.SnackbarConfiguration.MaximumOpacity) = (0, 0, 100);
+});
 builder.Services.AddSingleton(new HttpClient { BaseAddress = new Uri(builder.HostEnvironment.BaseAddress), Timeout = Timeout.InfiniteTimeSpan });
 builder.Services.AddSingleton<TimeProvider, BrowserTimeProvider>();
 builder.Services.AddSingleton<GantryApiClient>();
