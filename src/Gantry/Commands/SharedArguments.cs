@@ -29,7 +29,7 @@ internal sealed class SharedArguments(CliEnvironment environment, CompletionName
 
     public Argument<string> User() => Named("USER", "Name of the user", CompletionNameKind.User);
 
-    public Argument<string> Group() => Named("GROUP", "Name of the group", CompletionNameKind.Group);
+    public Argument<string> Group() => Named("GROUP", "Name of the user group", CompletionNameKind.Group);
 
     public Argument<string> Volume() => Named("VOLUME", "Full name of the volume, for example shop_data", CompletionNameKind.Volume);
 

@@ -90,7 +90,7 @@ internal static class UserCommands
 
     private static Command CreateRm(SharedArguments parts) => CreateRm(parts, SharedArguments.Several(parts.User()), "users", "Remove one or more users and all their sessions, tokens and keys");
 
-    private static Command CreateGroupRm(SharedArguments parts) => CreateRm(parts, SharedArguments.Several(parts.Group()), "groups", "Remove one or more groups. They must have no users");
+    private static Command CreateGroupRm(SharedArguments parts) => CreateRm(parts, SharedArguments.Several(parts.Group()), "groups", "Remove one or more user groups. They must have no users");
 
     private static Command CreateRm(SharedArguments parts, Argument<string[]> names, string kind, string description) =>
         new Command("rm", description).With(names, parts.Common.DryRun).Does(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, kind, session.Get(names), name => $"Would remove {name}.", ct));
@@ -99,7 +99,7 @@ internal static class UserCommands
     {
         var name = parts.Group();
         var roles = Role("Role that the group gives its members: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated");
-        return new Command("create", "Create a group, or change its roles").With(name, roles, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        return new Command("create", "Create a user group, or change its roles").With(name, roles, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
             var item = await session.Api.CallAsync(
                 ApiRequest.Put(session.ChangePath("groups", session.Get(name)), new StoreUserGroupRequest(RolesIn(session.All(roles))), ApiJsonContext.Default.StoreUserGroupRequest), ApiJsonContext.Default.UserGroupItem, ct);
@@ -108,7 +108,7 @@ internal static class UserCommands
         });
     }
 
-    private static Command CreateGroupLs(SharedArguments parts) => SharedArguments.List("List groups").Shows(parts, canWatch: true)
+    private static Command CreateGroupLs(SharedArguments parts) => SharedArguments.List("List user groups").Shows(parts, canWatch: true)
         .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("groups"), Groups, ct));
 
     private static Task<UserItem> StoreAsync(CommandContext session, string name, StoreUserRequest request, CancellationToken ct) =>

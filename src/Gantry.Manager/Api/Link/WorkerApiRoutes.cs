@@ -26,7 +26,7 @@ internal sealed class WorkerApiRoutes(
 
     public void Map(ApiRouteTable routes)
     {
-        routes.Link(HttpMethods.Get, "/v1/link/authority", AccessLevel.Public, "The CA certificates of the cluster, starting with the one that signs. A joining machine checks them against its join token before it sends anything.", (http, ct) =>
+        routes.Link(HttpMethods.Get, "/v1/link/authority", AccessLevel.Public, "Returns the CA certificates of the cluster, starting with the one that signs. A joining machine checks them against its join token before it sends anything.", (http, ct) =>
         {
             http.Response.ContentType = MediaTypeNames.Text.Plain;
             http.Response.Headers[ClusterIdHeader.Cluster] = store.Current.Settings.ClusterId.ToString();

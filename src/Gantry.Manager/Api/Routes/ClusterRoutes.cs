@@ -17,7 +17,7 @@ internal static class ClusterRoutes
     {
         routes.One(
             "/v1/cluster",
-            "The cluster settings and the usage of the address pool. The ETag changes with the settings.",
+            "Returns the cluster settings and the usage of the address pool. The ETag changes with the settings.",
             (_, state) => (ClusterItemMapper.Of(state, state.Settings), $"\"{state.ModifiedAt(StoredObjectKey.Settings)}\""),
             ApiJsonContext.Default.ClusterItem);
         routes.Answer(
@@ -45,7 +45,7 @@ internal static class CaRoutes
     {
         routes.One(
             "/v1/ca",
-            "The cluster's CA and, during a rotation, the nodes that still use the old CA. The ETag is the same as that of /v1/cluster.",
+            "Returns the cluster's CA and, during a rotation, the nodes that still use the old CA. To rotate the CA, send this response's ETag in If-Match.",
             (_, state) => (CaItemMapper.Of(state, state.Settings, api.Authority), $"\"{state.ModifiedAt(StoredObjectKey.Settings)}\""),
             ApiJsonContext.Default.CaItem);
         routes.Answer(
@@ -143,7 +143,7 @@ internal static class RebalanceRoutes
 internal static class ServerStatusRoutes
 {
     public static void MapSystem(this ApiRouteTable routes, ControlApiDependencies api) =>
-        routes.Read("/v1/system", "Version and health of the server.", (_, ct) => ReadAsync(api, ct), ApiJsonContext.Default.ServerStatus);
+        routes.Read("/v1/system", "Returns the version and health of the server.", (_, ct) => ReadAsync(api, ct), ApiJsonContext.Default.ServerStatus);
 
     private static async Task<ServerStatus> ReadAsync(ControlApiDependencies api, CancellationToken ct)
     {

@@ -21,10 +21,10 @@ internal static class DeploymentRoutes
 
     public static void MapDeployments(this ApiRouteTable routes, ControlApiDependencies api)
     {
-        routes.List("/v1/deployments", "Deployments, newest first.", http => WatchableLists.Deployments(http.QueryText("stack")), [], ("stack", "Only return deployments of this stack."));
+        routes.List("/v1/deployments", "Returns deployments, newest first.", http => WatchableLists.Deployments(http.QueryText("stack")), [], ("stack", "Only return deployments of this stack."));
         routes.Stream(
             "/v1/deployments/{deployment}",
-            new RouteMetadata(AccessLevel.Read, "A deployment. With watch=true, streams its changes until it has finished.")
+            new RouteMetadata(AccessLevel.Read, "Returns a deployment. With watch=true, streams its changes until it has finished.")
             {
                 Query = [ApiRouteTable.WatchFlag],
                 CanWatch = true,

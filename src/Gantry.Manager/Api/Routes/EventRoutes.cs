@@ -24,7 +24,7 @@ internal static class EventRoutes
             ApiJsonContext.Default.EventIntegrityReport);
         routes.Stream(
             "/v1/events",
-            new RouteMetadata(AccessLevel.Read, "Events, oldest first.")
+            new RouteMetadata(AccessLevel.Read, "Returns events, oldest first.")
             {
                 Response = typeof(ListResponse<EventItem>),
                 Headers = ApiRouteTable.WatchHeaders,

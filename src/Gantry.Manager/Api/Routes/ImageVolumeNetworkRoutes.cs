@@ -13,14 +13,14 @@ internal static class ImageVolumeNetworkRoutes
     public static void MapResources(this ApiRouteTable routes, ControlApiDependencies api)
     {
         var (volumes, networks) = (WatchableLists.Volumes(), WatchableLists.Networks());
-        routes.List("/v1/images", "All images that services use or that are on a node.", _ => WatchableLists.Images());
+        routes.List("/v1/images", "Returns all images that services use or that are on a node.", _ => WatchableLists.Images());
 
         // A node asks the registry, which can be any address that it reaches: this is for those who may let nodes pull from it.
         routes.Read(
             AccessLevel.Write,
             StackScopedRoleAccess.Any,
             "/v1/images/digest",
-            "The digest that an image's tag points to in its registry, or why it is unknown.",
+            "Returns the digest that an image's tag points to in its registry, or why it is unknown.",
             async (http, ct) =>
             {
                 var found = await api.Commands.Images.ResolveAsync(http.QueryText("name") ?? throw ApiProblemFactory.InvalidRequest("name is missing."), [], ct);
@@ -45,10 +45,10 @@ internal static class ImageVolumeNetworkRoutes
             new ImageUploadRelay(api).RunAsync,
             HttpMethods.Get,
             HttpMethods.Connect);
-        routes.List("/v1/volumes", "Volumes of the cluster.", _ => volumes);
+        routes.List("/v1/volumes", "Returns the volumes of the cluster.", _ => volumes);
         routes.One(
             "/v1/volumes/{volume}",
-            "The volume with this full name, for example shop_data.",
+            "Returns the volume with this full name, for example shop_data.",
             (http, state) => (volumes.Find(state, http.RouteText("volume")) ?? throw Missing("volume", http.RouteText("volume")), null),
             ApiJsonContext.Default.VolumeItem);
         routes.Answer(
@@ -76,7 +76,7 @@ internal static class ImageVolumeNetworkRoutes
             ("size", "If true, includes the sizes. Docker has to read all files in the volumes for this, which can take minutes."));
         routes.Stream(
             "/v1/volumes/{volume}/archive",
-            new RouteMetadata(AccessLevel.Write, "The content of a volume as a tar archive. Its last entry contains the checksum of everything before it.")
+            new RouteMetadata(AccessLevel.Write, "Returns the content of a volume as a tar archive. Its last entry contains the checksum of everything before it.")
             {
                 ContentType = "application/x-tar",
                 Problems = [404, 409, 422, 503],
@@ -104,14 +104,14 @@ internal static class ImageVolumeNetworkRoutes
             HttpMethods.Connect);
         routes.Read(
             "/v1/network-status",
-            "The current network status of each node: its connections to other nodes, and the container addresses to which it routes the traffic for each service.",
+            "Returns the current network status of each node: its connections to other nodes, and the container addresses to which it routes the traffic for each service.",
             (http, ct) => new NetworkStatusCollector(api).ReadAsync(http.QueryText("service"), ct),
             ApiJsonContext.Default.ClusterNetworkStatus,
             ("service", "Only report problems of this service (full name), and problems that affect whole nodes."));
-        routes.List("/v1/networks", "Networks of the cluster.", _ => networks);
+        routes.List("/v1/networks", "Returns the networks of the cluster.", _ => networks);
         routes.One(
             "/v1/networks/{network}",
-            "The network with this full name, for example shop_default.",
+            "Returns the network with this full name, for example shop_default.",
             (http, state) => (networks.Find(state, http.RouteText("network")) ?? throw Missing("network", http.RouteText("network")), null),
             ApiJsonContext.Default.NetworkItem);
     }

@@ -15,9 +15,9 @@ internal static class IngressApiRoutes
 {
     public static void MapIngress(this ApiRouteTable routes, ControlApiDependencies api)
     {
-        routes.List("/v1/ingress-routes", "The hosts and paths of the ingress, with the services that receive their requests.", _ => Routes());
-        routes.List("/v1/certificates", "The TLS certificates of the ingress.", _ => Certificates());
-        routes.One("/v1/certificates/{name}", "A certificate, without its private key.", Read, ApiJsonContext.Default.IngressCertificateItem);
+        routes.List("/v1/ingress-routes", "Returns the hosts and paths of the ingress, with the services that receive their requests.", _ => Routes());
+        routes.List("/v1/certificates", "Returns the TLS certificates of the ingress.", _ => Certificates());
+        routes.One("/v1/certificates/{name}", "Returns a certificate, without its private key.", Read, ApiJsonContext.Default.IngressCertificateItem);
         routes.Answer(
             HttpMethods.Put,
             "/v1/certificates/{name}",

@@ -15,8 +15,8 @@ internal static class JobRoutes
     public static void MapJobs(this ApiRouteTable routes, ControlApiDependencies api)
     {
         var jobs = api.Commands.Jobs;
-        routes.List("/v1/jobs", "All jobs, with their schedules and last runs.", http => WatchableLists.Jobs(api.Store.Current.StackAsked(http), http.QueryFlag("scheduled"), api.Time), [404], ("stack", "Only return jobs of this stack."), ("scheduled", "If true, only return jobs with a schedule."));
-        routes.List("/v1/services/{service}/runs", "The runs of a job, oldest first.", http => WatchableLists.Runs(api.Store.Current.ServiceNamed(http.RouteText("service")).Id), [404, 409]);
+        routes.List("/v1/jobs", "Returns all jobs, with their schedules and last runs.", http => WatchableLists.Jobs(api.Store.Current.StackAsked(http), http.QueryFlag("scheduled"), api.Time), [404], ("stack", "Only return jobs of this stack."), ("scheduled", "If true, only return jobs with a schedule."));
+        routes.List("/v1/services/{service}/runs", "Returns the runs of a job, oldest first.", http => WatchableLists.Runs(api.Store.Current.ServiceNamed(http.RouteText("service")).Id), [404, 409]);
         routes.Answer(
             HttpMethods.Post,
             "/v1/services/{service}/runs",

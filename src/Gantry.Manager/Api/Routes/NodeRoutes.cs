@@ -14,15 +14,15 @@ internal static class NodeRoutes
 {
     public static void MapNodes(this ApiRouteTable routes, ControlApiDependencies api)
     {
-        routes.List("/v1/nodes", "All nodes.", _ => WatchableLists.Nodes(api.System.NodeId, api.Usages));
+        routes.List("/v1/nodes", "Returns all nodes.", _ => WatchableLists.Nodes(api.System.NodeId, api.Usages));
         routes.One(
             "/v1/nodes/{node}",
-            "A node. The ETag changes when the availability or labels of the node change.",
+            "Returns a node. The ETag changes when the availability or labels of the node change.",
             (http, state) => Tagged(api, state, state.NodeNamed(http.RouteText("node"))),
             ApiJsonContext.Default.NodeItem);
         routes.List(
             "/v1/nodes/{node}/leaving",
-            "The tasks that still have to move off a draining node, and why they have not moved yet. Empty when all of them have been replaced and the node can be removed.",
+            "Returns the tasks that still have to move off a draining node, and why they have not moved yet. Empty when all of them have been replaced and the node can be removed.",
             http => WatchableLists.Leaving(api.Store.Current.NodeNamed(http.RouteText("node")).Id),
             [404, 409]);
         routes.Answer(
@@ -65,7 +65,7 @@ internal static class JoinTokenRoutes
 {
     public static void MapJoinTokens(this ApiRouteTable routes, ControlApiDependencies api)
     {
-        routes.List("/v1/join-tokens", "All join tokens, without the text that machines need to join.", _ => WatchableLists.JoinTokens(api.Time));
+        routes.List("/v1/join-tokens", "Returns all join tokens, without the text that machines need to join.", _ => WatchableLists.JoinTokens(api.Time));
         routes.Answer(
             HttpMethods.Post,
             "/v1/join-tokens",

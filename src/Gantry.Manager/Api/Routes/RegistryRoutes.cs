@@ -13,8 +13,8 @@ internal static class RegistryRoutes
 {
     public static void MapRegistries(this ApiRouteTable routes, ControlApiDependencies api)
     {
-        routes.List("/v1/registries", "The registries for which a login is stored.", _ => WatchableLists.Registries());
-        routes.One("/v1/registries/{host}", "The login for a registry, without its password.", Read, ApiJsonContext.Default.RegistryItem);
+        routes.List("/v1/registries", "Returns the registries for which a login is stored.", _ => WatchableLists.Registries());
+        routes.One("/v1/registries/{host}", "Returns the login for a registry, without its password.", Read, ApiJsonContext.Default.RegistryItem);
         routes.Answer(
             HttpMethods.Put,
             "/v1/registries/{host}",

@@ -22,16 +22,16 @@ internal static class ResourceUsageRoutes
     public static void MapUsage(this ApiRouteTable routes, ControlApiDependencies api)
     {
         var history = api.Usages.History;
-        routes.Read("/v1/usage", "Resource usage of the cluster over time: the sum of its nodes.", http => history.OfCluster(Asked(http)), ApiJsonContext.Default.ResourceUsageHistory, Last);
+        routes.Read("/v1/usage", "Returns the resource usage of the cluster over time: the sum of its nodes.", http => history.OfCluster(Asked(http)), ApiJsonContext.Default.ResourceUsageHistory, Last);
         routes.Read(
             "/v1/nodes/{node}/usage",
-            "Resource usage of a node over time, including processes that do not belong to its tasks.",
+            "Returns the resource usage of a node over time, including processes that do not belong to its tasks.",
             http => history.Of(api.Store.Current.NodeNamed(http.RouteText("node")).Id, Asked(http)),
             ApiJsonContext.Default.ResourceUsageHistory,
             Last);
         routes.Read(
             "/v1/services/{service}/usage",
-            "Resource usage of a service over time: the sum of its tasks.",
+            "Returns the resource usage of a service over time: the sum of its tasks.",
             http => history.Of(api.Store.Current.ServiceNamed(http.RouteText("service")).Id, Asked(http)),
             ApiJsonContext.Default.ResourceUsageHistory,
             Last);
@@ -39,7 +39,7 @@ internal static class ResourceUsageRoutes
             AccessLevel.Read,
             StackScopedRoleAccess.Filtered,
             "/v1/usage/services",
-            "Resource usage of every service in the last ten seconds, and its CPU usage in the last hour.",
+            "Returns the resource usage of every service in the last ten seconds, and its CPU usage in the last hour.",
             (http, _) => Task.FromResult(OfServices(api, http.Features.GetRequiredFeature<Caller>())),
             ApiJsonContext.Default.ListResponseServiceResourceUsage);
         routes.Read(

@@ -19,9 +19,9 @@ internal static class ServiceRoutes
     public static void MapServices(this ApiRouteTable routes, ControlApiDependencies api)
     {
         var commands = api.Commands;
-        routes.List("/v1/services", "All services.", http => WatchableLists.Services(api.Store.Current.StackAsked(http)), [404], ("stack", "Only return services of this stack."));
+        routes.List("/v1/services", "Returns all services.", http => WatchableLists.Services(api.Store.Current.StackAsked(http)), [404], ("stack", "Only return services of this stack."));
         var pages = new ServiceListCache();
-        routes.Page("/v1/services/{service}", "A service.", typeof(ServiceItem), (http, state) => Read(http, state, pages));
+        routes.Page("/v1/services/{service}", "Returns a service.", typeof(ServiceItem), (http, state) => Read(http, state, pages));
         routes.Change<ScaleRequest>(
             HttpMethods.Post,
             "/v1/services/{service}/scale",
@@ -82,7 +82,7 @@ internal static class TaskRoutes
     {
         routes.List(
             "/v1/tasks",
-            "The current task of each replica and, on request, the stopped and failed ones.",
+            "Returns the current task of each replica and, on request, the stopped and failed ones.",
             http => WatchableLists.Tasks(FilterOf(http)),
             [404, 409],
             ("stack", "Only return tasks of this stack."),
@@ -92,7 +92,7 @@ internal static class TaskRoutes
             ("all", "If true, also returns all stopped and failed tasks, even those of replicas that no longer exist."));
         routes.One(
             "/v1/tasks/{task}",
-            "A task.",
+            "Returns a task.",
             (http, state) => (TaskItemMapper.Of(state, state.TaskNamed(http.RouteText("task"))), null),
             ApiJsonContext.Default.TaskItem);
 

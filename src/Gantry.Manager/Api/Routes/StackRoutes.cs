@@ -15,13 +15,13 @@ internal static class StackRoutes
     public static void MapStacks(this ApiRouteTable routes, ControlApiDependencies api)
     {
         var commands = api.Commands;
-        routes.List("/v1/stacks", "All stacks.", _ => WatchableLists.Stacks());
+        routes.List("/v1/stacks", "Returns all stacks.", _ => WatchableLists.Stacks());
         routes.One(
             "/v1/stacks/{name}",
-            "A stack. The ETag changes when the stack is deployed, stopped, started or removed.",
+            "Returns a stack. The ETag changes when the stack is deployed, stopped, started or removed.",
             (http, state) => Tagged(state, state.StackNamed(http.RouteText("name"))),
             ApiJsonContext.Default.StackItem);
-        routes.List("/v1/stacks/{name}/services", "The services of a stack.", http => WatchableLists.Services(api.Store.Current.StackNamed(http.RouteText("name")).Name), [404]);
+        routes.List("/v1/stacks/{name}/services", "Returns the services of a stack.", http => WatchableLists.Services(api.Store.Current.StackNamed(http.RouteText("name")).Name), [404]);
         routes.Change<DeployRequest>(
             HttpMethods.Put,
             "/v1/stacks/{name}",
@@ -67,14 +67,14 @@ internal static class StackRoutes
                 request.Http.RouteText("name"), RevisionAsked(request.Http, "revision"), request.StackCondition, request.Caller, request.IsDryRun, request.Aborted),
             ApiRouteTable.CreationHeaders,
             ("revision", "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)."));
-        routes.List("/v1/stacks/{name}/revisions", "The stored revisions of a stack, newest first.", http => WatchableLists.Revisions(api.Store.Current.StackNamed(http.RouteText("name")).Name), [404]);
+        routes.List("/v1/stacks/{name}/revisions", "Returns the stored revisions of a stack, newest first.", http => WatchableLists.Revisions(api.Store.Current.StackNamed(http.RouteText("name")).Name), [404]);
 
         // Files often contain passwords, which whoever may only look does not need.
         routes.Read(
             AccessLevel.Write,
             StackScopedRoleAccess.None,
             "/v1/stacks/{name}/files",
-            "The compose files of a stack as they were deployed, and the files that they refer to.",
+            "Returns the compose files of a stack as they were deployed, and the files that they refer to.",
             (http, _) =>
             {
                 var (state, stack) = (api.Store.Current, api.Store.Current.StackNamed(http.RouteText("name")));
@@ -84,7 +84,7 @@ internal static class StackRoutes
             ApiJsonContext.Default.StackFiles);
         routes.Read(
             "/v1/stacks/{name}/diff",
-            "The differences between two revisions of a stack.",
+            "Returns the differences between two revisions of a stack.",
             (http, _) => Task.FromResult(Difference(http, api.Store.Current)),
             ApiJsonContext.Default.StackRevisionDifference,
             ("from", "Number of the older revision (default: the one before 'to')."),

@@ -17,8 +17,8 @@ internal static class UserRoutes
 {
     public static void MapUsers(this ApiRouteTable routes, ControlApiDependencies api)
     {
-        routes.List(AccessLevel.Admin, "/v1/users", "Users, with their roles.", _ => Users(), []);
-        routes.One(AccessLevel.Admin, "/v1/users/{user}", "A user.", (http, state) => (Find(state, http.RouteText("user")), null), ApiJsonContext.Default.UserItem);
+        routes.List(AccessLevel.Admin, "/v1/users", "Returns users, with their roles.", _ => Users(), []);
+        routes.One(AccessLevel.Admin, "/v1/users/{user}", "Returns a user.", (http, state) => (Find(state, http.RouteText("user")), null), ApiJsonContext.Default.UserItem);
         routes.Answer(
             HttpMethods.Put,
             "/v1/users/{user}",
@@ -33,16 +33,16 @@ internal static class UserRoutes
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
             "/v1/roles",
-            "All roles, with their permissions and users.",
+            "Returns all roles, with their permissions and users.",
             (http, _) => Task.FromResult(new ListResponse<UserRoleItem>(Roles(http, api), api.Store.Current.Revision.ToString())),
             ApiJsonContext.Default.ListResponseUserRoleItem);
         routes.One(
             AccessLevel.Admin,
             "/v1/roles/{role}",
-            "A role.",
+            "Returns a role.",
             (http, _) => (Roles(http, api).FirstOrDefault(r => RoleGrant.NameOf(r.Name) == http.RouteText("role")) ?? throw ApiProblemFactory.NotFound($"Role '{http.RouteText("role")}' not found. List roles with 'gantry role ls'."), null),
             ApiJsonContext.Default.UserRoleItem);
-        routes.List(AccessLevel.Admin, "/v1/groups", "User groups, and the roles that they give their members.", _ => Groups(), []);
+        routes.List(AccessLevel.Admin, "/v1/groups", "Returns user groups, and the roles that they give their members.", _ => Groups(), []);
         routes.Answer(
             HttpMethods.Put,
             "/v1/groups/{group}",
@@ -51,7 +51,7 @@ internal static class UserRoutes
         routes.Answer(
             HttpMethods.Delete,
             "/v1/groups/{group}",
-            new RouteMetadata(AccessLevel.Admin, "Removes a group. Fails if it still has users.") { Response = typeof(UserGroupItem) },
+            new RouteMetadata(AccessLevel.Admin, "Removes a user group. Fails if it still has users.") { Response = typeof(UserGroupItem) },
             async request => Json(request, "A group", await api.Commands.Users.RemoveGroupAsync(Name(request, "group"), request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.Of(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
     }
 

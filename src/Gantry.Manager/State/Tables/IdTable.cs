@@ -9,9 +9,9 @@ internal sealed class IdTable<T> : ObjectTable
     public static readonly IdTable<T> Empty = new(new InPlaceEditToken(), default);
 
     private readonly InPlaceEditToken _owner;
-    private IdTrie<Row<T>> _rows;
+    private IdTrie<StoredRecord<T>> _rows;
 
-    private IdTable(InPlaceEditToken owner, IdTrie<Row<T>> rows)
+    private IdTable(InPlaceEditToken owner, IdTrie<StoredRecord<T>> rows)
     {
         _owner = owner;
         _rows = rows;
@@ -27,13 +27,13 @@ internal sealed class IdTable<T> : ObjectTable
         _rows.Find(key.Id) is { } row ? new VersionedValue<object>(row.Value, row.ModifiedAt) : default;
 
     public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit) =>
-        value is null ? Without(key.Id, edit) : With(new Row<T>(key.Id, (T)value, modifiedAt), edit);
+        value is null ? Without(key.Id, edit) : With(new StoredRecord<T>(key.Id, (T)value, modifiedAt), edit);
 
-    public IdTable<T> With(Row<T> row, InPlaceEditToken edit) => Changed(_rows.With(row, edit), edit);
+    public IdTable<T> With(StoredRecord<T> row, InPlaceEditToken edit) => Changed(_rows.With(row, edit), edit);
 
     public IdTable<T> Without(RandomId id, InPlaceEditToken edit) => Changed(_rows.Without(id, edit), edit);
 
-    private IdTable<T> Changed(IdTrie<Row<T>> rows, InPlaceEditToken edit)
+    private IdTable<T> Changed(IdTrie<StoredRecord<T>> rows, InPlaceEditToken edit)
     {
         if (_owner != edit)
             return new IdTable<T>(edit, rows);

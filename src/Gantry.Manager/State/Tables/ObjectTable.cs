@@ -15,7 +15,7 @@ internal abstract class ObjectTable
 }
 
 /// <summary>One record, shared by its table and the indexes on it.</summary>
-internal sealed class Row<T>(RandomId id, T value, long modifiedAt) : TrieLeaf(id)
+internal sealed class StoredRecord<T>(RandomId id, T value, long modifiedAt) : TrieLeaf(id)
     where T : class
 {
     public T Value { get; } = value;

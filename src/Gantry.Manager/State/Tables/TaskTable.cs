@@ -16,10 +16,10 @@ internal sealed class TaskTable : ObjectTable
 
     private readonly InPlaceEditToken _owner;
     private TaskRowNumbers _numbers;
-    private PersistentVector<Row<ServiceTask>> _rows;
+    private PersistentVector<StoredRecord<ServiceTask>> _rows;
     private int _count;
 
-    private TaskTable(InPlaceEditToken owner, TaskRowNumbers numbers, PersistentVector<Row<ServiceTask>> rows, int count)
+    private TaskTable(InPlaceEditToken owner, TaskRowNumbers numbers, PersistentVector<StoredRecord<ServiceTask>> rows, int count)
     {
         _owner = owner;
         _numbers = numbers;
@@ -38,9 +38,9 @@ internal sealed class TaskTable : ObjectTable
     public override VersionedValue<object> Read(in StoredObjectKey key) => RowOf(key.Id) is { } row ? new VersionedValue<object>(row.Value, row.ModifiedAt) : default;
 
     public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit) =>
-        value is null ? Without(key.Id, edit) : With(new Row<ServiceTask>(key.Id, (ServiceTask)value, modifiedAt), edit);
+        value is null ? Without(key.Id, edit) : With(new StoredRecord<ServiceTask>(key.Id, (ServiceTask)value, modifiedAt), edit);
 
-    public TaskTable With(Row<ServiceTask> row, InPlaceEditToken edit)
+    public TaskTable With(StoredRecord<ServiceTask> row, InPlaceEditToken edit)
     {
         var table = OwnedBy(edit);
         if (table._numbers.Count > (2 * table._count) + LeastUnused)
@@ -59,15 +59,15 @@ internal sealed class TaskTable : ObjectTable
         return table;
     }
 
-    private Row<ServiceTask>? RowOf(RandomId id) => _numbers.Find(id) is >= 0 and var number ? _rows[number] : null;
+    private StoredRecord<ServiceTask>? RowOf(RandomId id) => _numbers.Find(id) is >= 0 and var number ? _rows[number] : null;
 
-    private IEnumerable<Row<ServiceTask>> Ordered() => _rows.All().OrderBy(row => row.Id);
+    private IEnumerable<StoredRecord<ServiceTask>> Ordered() => _rows.All().OrderBy(row => row.Id);
 
     // Every store starts with the same empty table, but must not share its numbers with other stores.
     private TaskTable OwnedBy(InPlaceEditToken edit) => _owner == edit ? this
         : new TaskTable(edit, ReferenceEquals(this, Empty) ? new TaskRowNumbers() : _numbers, _rows, _count);
 
-    private void Put(Row<ServiceTask> row, InPlaceEditToken edit)
+    private void Put(StoredRecord<ServiceTask> row, InPlaceEditToken edit)
     {
         var number = _numbers.FindOrAdd(row.Id);
         _count += _rows[number] is null ? 1 : 0;

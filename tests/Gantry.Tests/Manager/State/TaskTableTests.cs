@@ -34,7 +34,7 @@ public sealed class TaskTableTests
                     ? tasks.Values.ElementAt(random.Next(tasks.Count)) with { RestartCount = round }
                     : samples.Task(service, change);
                 tasks[task.Id.Value] = task;
-                table = table.With(new Row<ServiceTask>(task.Id.Value, task, round), edit);
+                table = table.With(new StoredRecord<ServiceTask>(task.Id.Value, task, round), edit);
             }
 
             versions.Add((table, [.. tasks.OrderBy(t => t.Key).Select(t => t.Value)]));
