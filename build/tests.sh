@@ -10,7 +10,9 @@ test_all() {
   step "install" ./dev install test || true
   # The build checks code style and names; this adds what it does not see, such as line ends.
   background "format check" dotnet format whitespace . --folder --verify-no-changes
-  if step "build" dotnet build Gantry.slnx -v quiet; then
+  # One optimised build serves the analyzers, the tests and the native compiler.
+  export RunAnalyzers=true
+  if step "build" dotnet build Gantry.slnx -c Release -v quiet; then
     # A timeout far above the budget turns a hang into a failure that is told.
     # The first tier computes, the second one mostly waits for the engine: beside each other they take as long as one.
     background "publish" ./dev publish "$packages"
@@ -95,7 +97,7 @@ finish_tier() {
 }
 
 test_project() {
-  dotnet test --project "tests/$1" --no-build --no-progress --results-directory "$results" --timeout "$2" \
+  dotnet test --project "tests/$1" -c Release --no-build --no-progress --results-directory "$results" --timeout "$2" \
     --report-xunit --report-xunit-filename "$1.xml"
 }
 

@@ -22,6 +22,13 @@ public sealed class FaultsFirst : XunitTestFramework
 
     private sealed class Runner : XunitTestAssemblyRunner
     {
+        /// <summary>Each takes minutes: begun last, it would run on with a core idle.</summary>
+        private static readonly Type[] Longest =
+        [
+            typeof(Transcripts.TranscriptTests), typeof(Corpus.WellKnownStacksTests), typeof(Hosts.PageTests), typeof(Hosts.MeshTests),
+            typeof(Operations.BadReleaseTests), typeof(Faults.KillLoopTests), typeof(Hosts.MovingTasksTests),
+        ];
+
         private bool _areFaults;
 
         protected override async ValueTask<RunSummary> RunTestCollections(XunitTestAssemblyRunnerContext ctxt, Exception? exception)
@@ -34,6 +41,10 @@ public sealed class FaultsFirst : XunitTestFramework
         }
 
         protected override List<(IXunitTestCollection Collection, List<IXunitTestCase> TestCases)> OrderTestCollections(XunitTestAssemblyRunnerContext ctxt) =>
-            [.. base.OrderTestCollections(ctxt).Where(c => _areFaults == c.TestCases.All(t => t.TestClass.Class.IsAssignableTo(typeof(IClassFixture<Hosts.FaultCluster>))))];
+        [
+            .. base.OrderTestCollections(ctxt)
+                .Where(c => _areFaults == c.TestCases.All(t => t.TestClass.Class.IsAssignableTo(typeof(IClassFixture<Hosts.FaultCluster>))))
+                .OrderBy(c => Array.IndexOf(Longest, c.TestCases[0].TestClass.Class) is >= 0 and var place ? place : Longest.Length),
+        ];
     }
 }
