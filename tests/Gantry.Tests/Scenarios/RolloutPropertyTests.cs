@@ -22,6 +22,20 @@ public sealed class RolloutPropertyTests
             await UpdateAsync(seed, release);
     }
 
+    [Fact]
+    public async Task Each_of_many_tasks_that_fail_at_once_is_on_the_record_with_its_exit_code()
+    {
+        await using var cluster = await ScenarioCluster.StartAsync(Ct);
+        await cluster.RunAsync("nodes 1", "", Ct);
+
+        await cluster.RunAsync("deploy shop", "services: {web: {image: crash, restart: 'no', deploy: {replicas: 30}}}", Ct);
+        await cluster.RunAsync("advance 5s", "", Ct);
+
+        var deployment = Assert.Single(cluster.State.Deployments);
+        Assert.Equal(Enumerable.Repeat("failed", 30), deployment.Tasks.Select(t => t.State));
+        Assert.Equal(Enumerable.Repeat<int?>(1, 30), deployment.Failures.Select(f => f.ExitCode));
+    }
+
     private static async Task UpdateAsync(int seed, string release)
     {
         var random = new Random(seed);

@@ -24,7 +24,7 @@ internal sealed class SimulatedEngineState(TimeProvider time, EngineFaultInjecto
 
     public List<SimulatedNetwork> Networks { get; } = [];
 
-    public SortedDictionary<string, Wire.VolumeDetails> Volumes { get; } = new(StringComparer.Ordinal);
+    public SortedDictionary<string, VolumeDetails> Volumes { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The content of volumes as tar archives, by name. Those without any are empty.</summary>
     public Dictionary<string, byte[]> VolumeFiles { get; } = [];
