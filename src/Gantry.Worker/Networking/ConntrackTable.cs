@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Gantry.Model.Tasks;
+using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Worker.Networking;
 
@@ -139,18 +140,23 @@ internal sealed record NetworkFlow(PortProtocol Protocol, IPEndPoint Destination
             .OrderBy(r => r.HostIp is null)
             .FirstOrDefault(r => r.HostIp is null || r.HostIp.Equals(Destination.Address));
 
+        // A service that is removed and deployed again may get the same address.
         if ((Mark & ServiceVirtualAddresses.Mark) != 0)
-            return routes.Virtual.All.FirstOrDefault(v => v.Address.Equals(Destination.Address)) is { } service && !service.Backends.Contains(Answering.Address);
+            return routes.Virtual.All.FirstOrDefault(v => v.Address.Equals(Destination.Address)) is { } service ? !service.Backends.Contains(Answering.Address) : IsInCluster(routes);
 
         // Between nodes, containers call each other directly.
         if (IsRouted && Answering.Equals(Destination))
             return false;
 
-        // Checks the subnet too, because other Gantry servers on this machine use the same mark.
         if (IsRouted)
-            return routes.ContainerSubnets.Any(s => s.Contains(Answering.Address)) && route?.Backends.Contains(Answering) != true;
+            return IsInCluster(routes) && route?.Backends.Contains(Answering) != true;
         return route is { Backends.Count: > 0 } && Answering.Equals(Destination) && isLocal(Destination.Address);
     }
+
+    // Other Gantry servers on this machine use the same mark.
+    private bool IsInCluster(DesiredNftablesRuleset routes) =>
+        routes.ContainerSubnets.Any(s => s.Contains(Answering.Address))
+        || routes.Mesh?.Plan.Others.SelectMany(MeshConfig.RangesOf).Any(range => IPNetwork.Parse(range).Contains(Answering.Address)) == true;
 }
 
 /// <summary>

@@ -1,5 +1,7 @@
 using System.Net;
+using Gantry.Tests.Worker.Networking;
 using Gantry.Worker.Networking;
+using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Tests.Networking;
 
@@ -29,6 +31,24 @@ public sealed class NetworkFlowTests
         var host = IPAddress.Parse("192.0.2.2");
 
         Assert.True(expected == flow.IsStale(Routes, a => IPAddress.IsLoopback(a) || a.Equals(host)), why);
+    }
+
+    /// <summary>moby#36878.</summary>
+    [Theory]
+    [InlineData("192.0.2.2:5353", "10.128.64.2:53", 0, false, "its backend is there")]
+    [InlineData("192.0.2.2:5353", "10.128.64.9:53", 0, true, "its backend has gone")]
+    [InlineData("192.0.2.2:6000", "10.128.64.2:53", 0, true, "its route has gone")]
+    [InlineData("10.255.0.1:53", "10.128.64.2:53", ServiceVirtualAddresses.Mark, true, "its service has gone, and may return with the same address")]
+    [InlineData("10.255.0.1:53", "10.9.0.9:53", ServiceVirtualAddresses.Mark, false, "another server's service")]
+    public void A_flow_to_another_node_is_stale_like_one_that_stays_here(string destination, string answering, uint mark, bool expected, string why)
+    {
+        var routes = new DesiredNftablesRuleset([new PortRoute(null, 5353, PortProtocol.Udp, [IPEndPoint.Parse("10.128.64.2:53")])], [])
+        {
+            Mesh = MeshFirewallRules.Of(MeshTestData.LinkTo("10.128.64.0/18"), [], []),
+        };
+        var flow = new NetworkFlow(PortProtocol.Udp, IPEndPoint.Parse(destination), IPEndPoint.Parse(answering), NftablesScriptBuilder.Mark | mark, []);
+
+        Assert.True(expected == flow.IsStale(routes, _ => true), why);
     }
 
     [Fact]
