@@ -64,9 +64,22 @@ internal sealed class LogLineAssembler(bool tty)
         if (tty)
             _at = CutTime(ref line);
 
-        var text = Encoding.UTF8.GetString(line).TrimEnd('\r');
+        var stamp = _pending.WrittenSpan[..^line.Length];
+        var text = Encoding.UTF8.GetString(stamp.IsEmpty ? line : Without(stamp, line)).TrimEnd('\r');
         _pending.ResetWrittenCount();
         return (_at, text);
+    }
+
+    // All pieces of a line have its time, to the nanosecond. Their lengths would not find them: the engine replaces a
+    // character that it has cut with more bytes.
+    private static ReadOnlySpan<byte> Without(ReadOnlySpan<byte> stamp, ReadOnlySpan<byte> line)
+    {
+        if (line.IndexOf(stamp) < 0)
+            return line;
+        var joined = new ArrayBufferWriter<byte>(line.Length);
+        foreach (var piece in line.Split(stamp))
+            joined.Write(line[piece]);
+        return joined.WrittenSpan;
     }
 
     /// <param name="text">Set to the text after the time.</param>

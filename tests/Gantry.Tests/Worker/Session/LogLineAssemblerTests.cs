@@ -65,6 +65,18 @@ public sealed class LogLineAssemblerTests
         Assert.Equal("three", lines.Rest()?.Text);
     }
 
+    /// <summary>moby#37681.</summary>
+    [Fact]
+    public void A_terminal_s_long_line_has_no_times_between_its_pieces()
+    {
+        var piece = new string('=', 16 * 1024);
+        const string Written = "2029-01-01T00:00:00.000000000Z ";
+
+        var (_, text) = Assert.Single(new LogLineAssembler(tty: true).Add(Bytes($"{Time} {piece}{Time} {piece}{Time} {Written}end\r\n")));
+
+        Assert.Equal($"{piece}{piece}{Written}end", text);
+    }
+
     [Fact]
     public void Text_without_a_time_is_kept_as_it_is() =>
         Assert.Equal("no time here", Assert.Single(new LogLineAssembler(tty: false).Add(Bytes("no time here\n"))).Text);
