@@ -53,6 +53,19 @@ public sealed class LoadingRuleTests
         Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read("services: {web: {image: a}}\nvolumes: {v: {external: true, driver: local}}"));
     }
 
+    [Fact]
+    public void An_overlay_network_of_Swarm_is_a_network_over_all_nodes()
+    {
+        const string Web = "services: {web: {image: a, networks: [n]}}\n";
+        var plain = ComposeText.Read(Web + "networks: {n: {driver: overlay, attachable: true}}");
+        var tuned = ComposeText.Read(Web + "networks: {n: {driver_opts: {encrypted: '', com.docker.network.driver.overlay.vxlanid_list: 4098, com.docker.network.driver.mtu: 1200}, driver: overlay}}");
+
+        Assert.True(Assert.Single(plain.Accepted().Networks).SpansNodes);
+        Assert.Empty(plain.Problems());
+        Assert.Equal(["com.docker.network.driver.mtu"], Assert.Single(tuned.Accepted().Networks).Options.Keys);
+        Assert.Equal(["no_effect", "no_effect"], tuned.Problems().Select(p => p.Code));
+    }
+
     [Theory]
     [InlineData("{type: none, o: bind, device: ./data}", "/project/data")]
     [InlineData("{type: none, o: 'ro,bind', device: ../data}", "/data")]
