@@ -23,7 +23,7 @@ internal sealed class NameTable
 
         foreach (var client in clients)
         {
-            var view = ClientVisibleNames.Of([.. client.Networks.Where(names.ContainsKey).Select(id => names[id])], client.Servers, client.Stack);
+            var view = ClientVisibleNames.Of([.. client.Networks.Where(names.ContainsKey).Select(id => names[id])], client.Servers, client.Stack, OwnNames(client, networks));
             foreach (var address in client.Addresses)
                 _clients[address] = view;
         }
@@ -56,11 +56,32 @@ internal sealed class NameTable
     /// </summary>
     public bool Owns(IPAddress address) =>
         _host.NameOf(address) is not null || _subnets.Any(s => s.Subnet.Contains(address));
+
+    // A health check often calls its own service by name, as it may with Docker Compose. The first replica could never pass it.
+    private static Dictionary<string, NameTarget[]>? OwnNames(DnsClientContainer client, IReadOnlyList<DnsNetwork> networks)
+    {
+        Dictionary<string, NameTarget[]>? names = null;
+        var unserved =
+            from id in client.Service is null ? [] : client.Networks
+            from network in networks
+            where network.Id == id
+            from service in network.Services
+            where service.Replicas.Count == 0 && service.Name == client.Service && service.Stack == client.Stack
+            from address in client.Addresses.Where(network.Subnet.Contains)
+            select new NameTarget(service, null, address);
+        foreach (var self in unserved)
+        {
+            foreach (var name in NetworkNameIndex.FullNamesOf(self.Service).Concat(self.Service.Aliases).Append(self.Service.Name))
+                (names ??= new(StringComparer.OrdinalIgnoreCase)).TryAdd(name, [self]);
+        }
+
+        return names;
+    }
 }
 
 /// <summary>
 /// A container of this node whose address alone does not tell how to answer it, or others: it is on more than one network, on
-/// one that another stack owns or that has the same range on all nodes, or has its own DNS servers. The engine's resolver queries us
+/// one that another stack owns or that has the same range on all nodes, or has a health check or its own DNS servers. The engine's resolver queries us
 /// from inside the container, so we see only the address that its routes choose towards our gateway address, and must look up
 /// its other networks by it.
 /// </summary>
@@ -73,6 +94,9 @@ internal sealed record DnsClientContainer(IReadOnlyList<IPAddress> Addresses, IR
 
     /// <summary>Its stack, whose services have precedence over those of others with the same name. Null: none has.</summary>
     public string? Stack { get; init; }
+
+    /// <summary>Its service in <see cref="Stack"/>, whose names lead to itself while no replica is ready. Null: unknown.</summary>
+    public string? Service { get; init; }
 }
 
 /// <summary>A container network of this node, with every service that has a name on it, on whatever node the service runs.</summary>
@@ -134,7 +158,7 @@ internal sealed class NetworkNameIndex
             var replicas = service.Replicas.Select(r => new NameTarget(service, r.Slot, r.Address)).ToList();
             var targets = service.VirtualAddress is { } one && replicas.Count > 0 ? [new NameTarget(service, null, one)] : replicas;
             Add(_full, $"{service.Stack}.{Domain}", []);
-            foreach (var name in (string[])[service.FullName, $"{service.Name}.{service.Stack}", $"{service.Name}.{service.Stack}.{Domain}"])
+            foreach (var name in FullNamesOf(service))
                 AddForms(_full, name, targets, replicas);
             if (!_shortByStack.TryGetValue(service.Stack, out var own))
                 _shortByStack[service.Stack] = own = isShared ? new(StringComparer.OrdinalIgnoreCase) : _short;
@@ -149,6 +173,8 @@ internal sealed class NetworkNameIndex
                 _owners.TryAdd(target.Address, target.HostName);
         }
     }
+
+    public static string[] FullNamesOf(DnsServiceEntry service) => [service.FullName, $"{service.Name}.{service.Stack}", $"{service.Name}.{service.Stack}.{Domain}"];
 
     public IReadOnlyList<NameTarget>? Find(string name, bool onlyFullNames)
     {
@@ -188,9 +214,11 @@ internal sealed class ClientVisibleNames
     private readonly NetworkNameIndex[] _networks;
     private readonly string? _stack;
     private readonly bool _onlyFullNames;
+    private readonly Dictionary<string, NameTarget[]>? _own;
 
-    private ClientVisibleNames(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, bool onlyFullNames)
+    private ClientVisibleNames(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, bool onlyFullNames, Dictionary<string, NameTarget[]>? own = null)
     {
+        _own = own;
         _networks = [.. networks];
         _stack = stack;
         _onlyFullNames = onlyFullNames;
@@ -201,8 +229,9 @@ internal sealed class ClientVisibleNames
     public IReadOnlyList<IPEndPoint> Servers { get; }
 
     /// <summary>The names that a container of a stack on these networks sees.</summary>
-    public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack) =>
-        new(networks, servers, stack, onlyFullNames: false);
+    /// <param name="own">Names that lead to the container itself if they lead to nothing else.</param>
+    public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, Dictionary<string, NameTarget[]>? own = null) =>
+        new(networks, servers, stack, onlyFullNames: false, own);
 
     /// <summary>
     /// The names that the host sees: full names of every network. Short names are excluded, because they mean a
@@ -224,11 +253,13 @@ internal sealed class ClientVisibleNames
                 found = FirstWithAddress(found, network.FindIn(_stack, name));
         }
 
-        if (found is not null)
-            return found;
-        foreach (var network in _networks)
-            found = FirstWithAddress(found, network.Find(name, _onlyFullNames));
-        return found;
+        if (found is null)
+        {
+            foreach (var network in _networks)
+                found = FirstWithAddress(found, network.Find(name, _onlyFullNames));
+        }
+
+        return FirstWithAddress(found, _own?.GetValueOrDefault(name));
     }
 
     // Only the first network with an address answers: mixing networks would return the same replica twice.

@@ -48,7 +48,7 @@ internal sealed record StoredServiceDiscoveryState(
     public static StoredServiceDiscoveryState From(ServiceDiscoveryState known) => new(
         known.Networks,
         known.Routes,
-        [.. known.Clients.Select(a => new StoredDnsClientContainer([.. a.Addresses.Select(address => $"{address}")], a.Networks, a.Servers.Count == 0 ? null : [.. a.Servers.Select(s => $"{s}")], a.Stack))])
+        [.. known.Clients.Select(a => new StoredDnsClientContainer([.. a.Addresses.Select(address => $"{address}")], a.Networks, a.Servers.Count == 0 ? null : [.. a.Servers.Select(s => $"{s}")], a.Stack, a.Service))])
     {
         Mesh = known.Mesh,
     };
@@ -66,7 +66,7 @@ internal sealed record StoredServiceDiscoveryState(
                 Address(replica.Address);
         }
 
-        return new ServiceDiscoveryState(Networks, Routes, [.. Clients.Select(a => new DnsClientContainer([.. a.Addresses.Select(Address)], a.Networks) { Stack = a.Stack, Servers = [.. (a.Servers ?? []).Select(Server)] })]) { Mesh = Mesh };
+        return new ServiceDiscoveryState(Networks, Routes, [.. Clients.Select(a => new DnsClientContainer([.. a.Addresses.Select(Address)], a.Networks) { Stack = a.Stack, Service = a.Service, Servers = [.. (a.Servers ?? []).Select(Server)] })]) { Mesh = Mesh };
     }
 
     private static IPEndPoint Server(string text) =>
@@ -79,7 +79,8 @@ internal sealed record StoredServiceDiscoveryState(
 /// <summary>A <see cref="DnsClientContainer"/> as stored in the data folder.</summary>
 /// <param name="Servers">Its own DNS servers, <c>address:port</c>; empty in files of earlier releases.</param>
 /// <param name="Stack">Null in files of earlier releases.</param>
-internal sealed record StoredDnsClientContainer(IReadOnlyList<string> Addresses, IReadOnlyList<string> Networks, IReadOnlyList<string>? Servers = null, string? Stack = null);
+/// <param name="Service">Null in files of earlier releases.</param>
+internal sealed record StoredDnsClientContainer(IReadOnlyList<string> Addresses, IReadOnlyList<string> Networks, IReadOnlyList<string>? Servers = null, string? Stack = null, string? Service = null);
 
 /// <summary>JSON format of the worker's memory. As with every stored record, only optional members may be added.</summary>
 [JsonSourceGenerationOptions(

@@ -21,6 +21,7 @@ internal sealed record ServiceDiscoveryState(
         Clients.Count == clients.Count
         && Clients.Zip(clients).All(p => p.First.Addresses.SequenceEqual(p.Second.Addresses)
             && p.First.Stack == p.Second.Stack
+            && p.First.Service == p.Second.Service
             && p.First.Networks.SequenceEqual(p.Second.Networks)
             && p.First.Servers.SequenceEqual(p.Second.Servers));
 

@@ -15,7 +15,7 @@ namespace Gantry.Worker.Tasks;
 /// Reconciles the node's assigned tasks with the engine's containers, with one runner per task. A single loop owns the
 /// state; others post messages to it.
 /// </summary>
-/// <param name="moved">Called with the containers that are on more than one network or have their own DNS servers,
+/// <param name="moved">Called with the containers that are on more than one network or have a health check or their own DNS servers,
 /// whenever containers came or went.</param>
 internal sealed partial class NodeTaskReconciler(
     TaskRunnerContext node, Action<IReadOnlyList<DnsClientContainer>> moved, TimeProvider time, ILogger<NodeTaskReconciler> log) : BackgroundService
@@ -144,12 +144,14 @@ internal sealed partial class NodeTaskReconciler(
         .. from runner in _current
            let spec = runner.Wanted.Container
            let addresses = runner.Container?.Addresses ?? []
-           where addresses.Count > 1 || (addresses.Count == 1 && (spec is { Networks.Count: > 0, Dns.Servers.Count: > 0 } || spec.Networks.Any(n => node.Networks.IsAmbiguous(n.Network, runner.Wanted.Stack))))
+           let isChecked = spec.Networks.Count > 0 && (spec.Probes.Count > 0 || runner.Container is { Health: not TaskHealth.None })
+           where addresses.Count > 1 || (addresses.Count == 1 && (isChecked || spec is { Networks.Count: > 0, Dns.Servers.Count: > 0 } || spec.Networks.Any(n => node.Networks.IsAmbiguous(n.Network, runner.Wanted.Stack))))
            select new DnsClientContainer(
                [.. addresses.Select(a => IPAddress.Parse(a.Address))],
                [.. spec.Networks.Select(n => n.Network)])
            {
                Stack = runner.Wanted.Stack,
+               Service = runner.Wanted.Service,
                Servers = [.. (spec.Dns?.Servers ?? []).Select(s => new IPEndPoint(IPAddress.Parse(s), DnsPort))],
            },
     ];

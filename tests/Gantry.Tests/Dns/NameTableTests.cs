@@ -145,6 +145,30 @@ public sealed class NameTableTests
         Assert.Null(table.ViewOf(InShop)!.NameOf(IPAddress.Parse("10.1.0.2")));
     }
 
+    /// <summary>moby#38066: a health check such as <c>pg_isready -h db</c> would never pass.</summary>
+    [Theory]
+    [InlineData("db", "db", "10.1.0.9")]
+    [InlineData("db", "SQL", "10.1.0.9")]
+    [InlineData("db", "db.s.gantry.internal", "10.1.0.9")]
+    [InlineData("db", "tasks.db", "")]
+    [InlineData("db", "pool", "10.1.0.2")]
+    [InlineData("web", "web", "10.1.0.2")]
+    [InlineData("web", "db", "")]
+    public void A_container_finds_itself_by_its_services_names_while_no_replica_is_ready(string service, string name, string expected)
+    {
+        var table = new NameTable(
+            [
+                new DnsNetwork("n", IPNetwork.Parse("10.1.0.0/25"),
+                [
+                    new DnsServiceEntry("s", "db", ["sql", "pool"], []) { VirtualAddress = IPAddress.Parse("10.255.0.1") },
+                    new DnsServiceEntry("s", "web", ["pool"], [Replica("1", "10.1.0.2")]),
+                ]),
+            ],
+            [new DnsClientContainer([InShop], ["n"]) { Stack = "s", Service = service }]);
+
+        Assert.Equal(expected, Text(table.ViewOf(InShop)!.Find(name)));
+    }
+
     private static string? Find(IPAddress source, string name) => Text(Shop().ViewOf(source)!.Find(name));
 
     private static string? Text(IReadOnlyList<NameTarget>? targets) =>

@@ -263,6 +263,18 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         Assert.Equal(["9.9.9.9:53", "[2620:fe::fe]:53"], asker.Servers.Select(s => $"{s}"));
     }
 
+    [Fact]
+    public async Task A_container_that_must_pass_a_check_is_known_with_its_service()
+    {
+        var task = _worker.NewTask(spec: On(Front) with { Probes = [new HealthProbe(HealthProbeType.Tcp, 1)] });
+        _worker.Node.Networks.Assign([Front]);
+        await StartAsync(Full(task));
+
+        await WorkerNode.UntilAsync(() => _worker.Moved.Count > 0);
+
+        Assert.Equal("web", Assert.Single(_worker.Moved[^1]).Service);
+    }
+
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
 
     private static ContainerSpec On(params AssignedNetwork[] networks) =>
