@@ -114,7 +114,7 @@ internal sealed class ServiceTaskAddresses
             return before;
 
         var networks = new Dictionary<string, List<ReplicaAddress>>(StringComparer.Ordinal);
-        foreach (var task in state.TasksOf(service).Where(t => t.Serves(serving)))
+        foreach (var task in ServiceTask.Serving(state.TasksOf(service), serving))
         {
             if (task.NodeId is { } node && heard.TryGetValue(node, out var name))
                 Add(networks, task, name);

@@ -38,8 +38,7 @@ internal sealed class ServiceEndpoints
             return before;
         List<ServiceEndpoint> all =
         [
-            .. from task in _state.TasksOf(service.Id)
-               where task.Serves(serving)
+            .. from task in ServiceTask.Serving(_state.TasksOf(service.Id), serving)
                orderby task.Slot, task.CreatedAt, task.Id
                select OfTask(service, task) into endpoint
                where endpoint is not null

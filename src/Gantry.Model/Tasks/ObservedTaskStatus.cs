@@ -33,6 +33,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     /// <summary>The rules of its node's published ports lead to it. False for a task without published ports.</summary>
     public bool IsPublished { get; init; }
 
+    /// <summary>Its processes are frozen, by <c>docker pause</c> or for a volume backup: clients that reach it wait.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPaused { get; init; }
+
     public TaskHealth Health { get; init; }
 
     /// <summary>Output of the last failing health check, cut to 4 KB. Null when it never failed.</summary>

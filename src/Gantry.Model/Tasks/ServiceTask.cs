@@ -107,6 +107,19 @@ public sealed record ServiceTask(
     /// <param name="onlyRevision">The service's <see cref="Services.Service.ServingRevision"/>.</param>
     public bool Serves(int? onlyRevision) => IsInService && (onlyRevision ?? Revision) == Revision;
 
+    /// <summary>
+    /// The tasks of a service to which clients are led. Paused ones only if there is no other: a client that waits for the end of
+    /// a backup is better off than one that is refused.
+    /// </summary>
+    /// <inheritdoc cref="Serves" path="/param"/>
+    public static List<ServiceTask> Serving(IEnumerable<ServiceTask> tasks, int? onlyRevision)
+    {
+        var serving = tasks.Where(t => t.Serves(onlyRevision)).ToList();
+        if (serving.Exists(t => !t.Observed.IsPaused))
+            serving.RemoveAll(t => t.Observed.IsPaused);
+        return serving;
+    }
+
     /// <summary><c>stack_service.slot</c>, or <c>stack_service.node</c> for a global service.</summary>
     public string Name => Slot > 0 ? $"{Stack}_{Service}.{Slot}" : $"{Stack}_{Service}.{NodeId}";
 }

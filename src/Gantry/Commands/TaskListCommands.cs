@@ -223,7 +223,7 @@ internal static class TaskTableDefinition
     private static string CurrentState(TaskItem task, TableCellContext<TaskItem> cell)
     {
         var state = char.ToUpperInvariant(task.State[0]) + task.State[1..];
-        var health = task.Observed.State != TaskState.Running || task.LostAt is not null ? "" : task.Observed.Health switch
+        var health = task.Observed.State != TaskState.Running || task.LostAt is not null ? "" : task.Observed.IsPaused ? " (paused)" : task.Observed.Health switch
         {
             TaskHealth.Starting => " (health: starting)",
             TaskHealth.Healthy => " (healthy)",

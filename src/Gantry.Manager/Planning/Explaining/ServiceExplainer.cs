@@ -24,6 +24,8 @@ internal static class ServiceExplainer
         var live = tasks.Where(t => t.IsLive).ToList();
         if (service.Spec.Mode.IsJob && live.Count == 0)
             return Idle(state, service, tasks);
+        if (live.Find(t => t.Observed.IsPaused) is { } paused)
+            return (Paused(service, paused), null);
         var inService = live.Count(t => IsHeardInService(state, t));
         if (Worst(state, live) is { } worst)
         {
@@ -49,6 +51,12 @@ internal static class ServiceExplainer
     }
 
     private static string TasksAre(int count) => count == 1 ? "1 task is" : $"{count} tasks are";
+
+    private static Explanation Paused(Service service, ServiceTask task) =>
+        Plain(service, "degraded", $"The container of {task.Name} is paused and does not answer requests.") with
+        {
+            Fix = $"If a volume backup paused it, wait for the backup. Otherwise run this on its node: docker unpause {task.Observed.ContainerId}",
+        };
 
     private static Explanation PortHeld(Service service, int inService, string held) =>
         Plain(service, "degraded", $"{TasksAre(inService)} ready, but {held}. The port is not published while it is in use.") with

@@ -71,6 +71,7 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
         FinishedAt = Phase == ContainerPhase.Exited ? FinishedAt : null,
         ExitCode = Phase == ContainerPhase.Exited ? ExitCode : null,
         OomKilled = OomKilled,
+        IsPaused = IsPaused,
         Addresses = Addresses,
     };
 

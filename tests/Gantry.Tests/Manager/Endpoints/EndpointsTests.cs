@@ -1,4 +1,5 @@
 using Gantry.Manager.Endpoints;
+using Gantry.Manager.Planning.Explaining;
 using Gantry.Manager.State;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
@@ -61,6 +62,21 @@ public sealed class EndpointsTests
         string[] expected = isReached ? ["10.128.0.2", "10.128.0.3"] : ["10.128.0.2"];
         Assert.Equal(expected, Backends());
         Assert.Equal(expected, Answers(Front).Replicas.Select(r => r.Address));
+    }
+
+    /// <summary>moby#37809.</summary>
+    [Fact]
+    public void A_paused_replica_gets_traffic_only_if_no_other_can_take_it()
+    {
+        var first = Replica(1, "10.128.0.2");
+        _tx.Put(first with { Observed = first.Observed with { IsPaused = true } });
+        Assert.Equal(["10.128.0.2"], Backends());
+
+        Replica(2, "10.128.0.3");
+
+        Assert.Equal(["10.128.0.3"], Backends());
+        Assert.Equal(["10.128.0.3"], Answers(Front).Replicas.Select(r => r.Address));
+        Assert.Equal("degraded", ServiceExplainer.Of(_tx.State, _service, SampleObjects.Time).Explanation.State);
     }
 
     [Fact]

@@ -34,6 +34,19 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         Assert.Equal(4, calls.TakeWhile(c => c != "start container").Count(c => c == "create container"));
     }
 
+    [Fact]
+    public async Task A_paused_container_is_reported_as_such()
+    {
+        var task = _worker.NewTask();
+        var runner = _worker.Run(task);
+        await _worker.ReachesAsync(task, TaskState.Running);
+
+        await _worker.Engine.Containers.PauseAsync(task.ContainerName, Ct);
+        runner.Nudge();
+
+        Assert.Equal(TaskState.Running, (await _worker.SaysAsync(task, o => o.IsPaused)).State);
+    }
+
     /// <summary>S24, S25 and S55: the worker asks again.</summary>
     [Theory]
     [InlineData(null, true)]
