@@ -132,7 +132,14 @@ internal sealed class NodeNetworkProvisioner(
     public async Task EnsureAsync(string network, CancellationToken ct)
     {
         if (IsReady(network))
-            return;
+        {
+            // `docker system prune` removes every network without a running container. A list is cheap: an inspection
+            // reads all containers on the network.
+            if ((await engine.Networks.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}"), ct)).Any(n => n.Name == network))
+                return;
+            lock (_ready)
+                _ready.Remove(network);
+        }
 
         // One at a time: the engine creates duplicates when asked for the same name concurrently. Whoever waited finds
         // it created.

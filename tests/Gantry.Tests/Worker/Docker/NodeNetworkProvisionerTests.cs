@@ -44,6 +44,19 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         Assert.Equal("10.55.78.0/24", _worker.Learned["ext"].Subnet);
     }
 
+    /// <summary>coolify#1764: <c>docker system prune</c> removes the networks of a stopped stack, and of a job between its runs.</summary>
+    [Fact]
+    public async Task A_network_that_somebody_removed_is_created_again_for_the_next_task()
+    {
+        _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])]);
+        await _worker.Node.Networks.EnsureAsync("shop_default", Ct);
+        await _worker.Engine.Networks.RemoveAsync("shop_default", Ct);
+
+        await _worker.Node.Networks.EnsureAsync("shop_default", Ct);
+
+        Assert.Contains(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n => n.Name == "shop_default");
+    }
+
     [Fact]
     public async Task A_task_on_an_external_network_that_does_not_exist_fails_by_its_name()
     {
