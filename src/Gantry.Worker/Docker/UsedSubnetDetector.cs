@@ -36,7 +36,7 @@ internal static class ExternalNetworkInspector
 
         // Engine 20.10 returns the gateway only if a user set it, and with an ip_range it is not the first address.
         var gateway = ParseAddress(pool.Gateway) ?? LocalBridges.AddressIn(range) ?? NetworkSubnetCalculator.GatewayOf(range);
-        return new ExternalNetworkSubnet($"{range}", $"{gateway}");
+        return new ExternalNetworkSubnet($"{range}", $"{gateway}", network.Internal);
     }
 
     /// <returns>Why a task cannot join the network, for people; null if it can.</returns>

@@ -188,4 +188,5 @@ internal static class InterfaceAddressReader
 /// <summary>An external network's range on this node, which somebody else assigned, and the address of its bridge.</summary>
 /// <param name="Subnet">CIDR, IPv4.</param>
 /// <param name="Gateway">The address on which our DNS server listens.</param>
-internal sealed record ExternalNetworkSubnet(string Subnet, string Gateway);
+/// <param name="IsInternal">It gives its containers no way out.</param>
+internal sealed record ExternalNetworkSubnet(string Subnet, string Gateway, bool IsInternal = false);

@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Gantry.Model.Wire;
+using Gantry.Worker.Dns;
 using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Worker.Networking;
@@ -105,12 +107,19 @@ internal static class NftablesScriptBuilder
     {
         if (networks.Count == 0)
             return;
+        WriteSet(script, "closed_exits", "ipv4_addr . ipv4_addr; flags interval", networks.SelectMany(n => n.Exits).Select(e => $"{e.From} . {e.To}").Distinct().Order(StringComparer.Ordinal));
         foreach (var hook in (string[])["forward", "input"])
         {
             Line(script, $"  chain closed_{hook} {{");
             Line(script, $"    type filter hook {hook} priority -15; policy accept;");
+            Line(script, "    ip saddr . ip daddr @closed_exits accept");
             foreach (var network in networks)
-                Line(script, $"    ip saddr {network.Own} ip daddr != {{ {string.Join(", ", network.Parts)} }} ct direction original reject with icmp type admin-prohibited");
+            {
+                // A container's address is known only once it runs. A first packet that is dropped is sent again; a rejected one fails.
+                var verdict = network.MayHaveExits ? "drop" : "reject with icmp type admin-prohibited";
+                Line(script, $"    ip saddr {network.Own} ip daddr != {{ {string.Join(", ", network.Parts)} }} ct direction original {verdict}");
+            }
+
             Line(script, "  }");
         }
     }
@@ -230,4 +239,39 @@ internal sealed record PortRoute(IPAddress? HostIp, int Port, PortProtocol Proto
 
 /// <param name="Own">The network's subnet on this node.</param>
 /// <param name="Parts">Its subnets on all nodes, this one included.</param>
-internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<string> Parts);
+internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<string> Parts)
+{
+    private const string Anywhere = "0.0.0.0/0";
+
+    /// <summary>
+    /// What its containers may reach because of their other networks, CIDR. The engine does not know that this one is internal, and
+    /// may give them their default route on it.
+    /// </summary>
+    public IReadOnlyList<(IPAddress From, string To)> Exits { get; init; } = [];
+
+    /// <summary>Whether one of its services is on another network too.</summary>
+    public bool MayHaveExits { get; init; }
+
+    public static IReadOnlyList<InternalNetworkSubnets> Of(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients) =>
+        [.. networks.Where(n => n is { Spec: { Internal: true, SpansNodes: true }, Subnet: not null }).Select(n => Of(n, networks, clients))];
+
+    private static InternalNetworkSubnets Of(AssignedNetwork network, IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients)
+    {
+        var own = IPNetwork.Parse(network.Subnet ?? "");
+        var others = networks.Where(n => n.Spec.Name != network.Spec.Name && n.Subnet is not null).ToList();
+        return new InternalNetworkSubnets(own, PartsOf(network))
+        {
+            Exits =
+            [
+                .. from client in clients
+                   from address in client.Addresses.Where(own.Contains)
+                   let further = others.Where(n => client.Networks.Contains(n.Spec.Name)).ToList()
+                   from range in further.Exists(n => !n.Spec.Internal) ? [Anywhere] : further.Where(n => n.Spec.SpansNodes).SelectMany(PartsOf)
+                   select (address, range),
+            ],
+            MayHaveExits = others.SelectMany(n => n.Services ?? []).IntersectBy((network.Services ?? []).Select(s => (s.Stack, s.Service)), s => (s.Stack, s.Service)).Any(),
+        };
+    }
+
+    private static IReadOnlyList<string> PartsOf(AssignedNetwork network) => network.Parts.Count > 0 ? network.Parts : [network.Subnet ?? ""];
+}

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Threading.Channels;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
@@ -227,11 +226,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
             {
                 Mesh = mesh is null ? null : MeshFirewallRules.Of(mesh, known.Networks, known.Clients),
                 Virtual = ServiceVirtualAddresses.Of(known.Networks, known.Clients, mesh),
-                Closed =
-                [
-                    .. known.Networks.Where(n => n is { Spec: { Internal: true, SpansNodes: true }, Subnet: not null })
-                        .Select(n => new InternalNetworkSubnets(IPNetwork.Parse(n.Subnet ?? ""), n.Parts.Count > 0 ? n.Parts : [n.Subnet ?? ""])),
-                ],
+                Closed = InternalNetworkSubnets.Of(known.Networks, known.Clients),
             },
         };
     }
@@ -293,13 +288,16 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private List<AssignedNetwork> Ranged(IReadOnlyList<AssignedNetwork> networks)
     {
         var external = _external ?? (_known?.Networks ?? []).Where(n => n is { Spec.External: true, Subnet: not null, Gateway: not null })
-            .ToDictionary(n => n.Spec.Name, n => new ExternalNetworkSubnet(n.Subnet ?? "", n.Gateway ?? ""));
+            .ToDictionary(n => n.Spec.Name, n => new ExternalNetworkSubnet(n.Subnet ?? "", n.Gateway ?? "", n.Spec.Internal));
         return
         [
             .. networks.Select(n => n.Spec.External
-                ? n with { Subnet = external.GetValueOrDefault(n.Spec.Name)?.Subnet, Gateway = external.GetValueOrDefault(n.Spec.Name)?.Gateway }
+                ? Found(n, external.GetValueOrDefault(n.Spec.Name))
                 : n),
         ];
+
+        static AssignedNetwork Found(AssignedNetwork network, ExternalNetworkSubnet? found) =>
+            network with { Subnet = found?.Subnet, Gateway = found?.Gateway, Spec = network.Spec with { Internal = found?.IsInternal ?? false } };
     }
 
     [LoggerMessage(LogLevel.Error, "Could not update the published ports: {Reason}")]

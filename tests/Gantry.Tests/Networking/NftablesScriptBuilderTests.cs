@@ -1,4 +1,7 @@
 using System.Net;
+using Gantry.Model.Networks;
+using Gantry.Model.Wire;
+using Gantry.Worker.Dns;
 using Gantry.Worker.Networking;
 
 namespace Gantry.Tests.Networking;
@@ -9,6 +12,32 @@ public sealed class NftablesScriptBuilderTests
     private static readonly PortRoute LocalWeb = Route("127.0.0.1", 8080, PortProtocol.Tcp);
     private static readonly PortRoute Names = Route(null, 5353, PortProtocol.Udp, "10.1.0.4:53");
     private static readonly PortRoute Idle = Route(null, 9000, PortProtocol.Udp);
+
+    /// <summary>The engine gives a container its default route by the networks' names, and "back" comes before "front".</summary>
+    [Theory]
+    [InlineData(false, "10.1.0.2 . 0.0.0.0/0")]
+    [InlineData(true, "10.1.0.2 . 10.2.0.0/25, 10.1.0.2 . 10.2.64.0/25, 10.2.0.2 . 10.1.0.0/25")]
+    public void A_container_on_an_internal_network_reaches_what_its_other_networks_reach(bool isOtherInternal, string exits)
+    {
+        ServiceNetworkEndpoints app = new("shop", "app", [], []), db = new("shop", "db", [], []);
+        AssignedNetwork[] networks =
+        [
+            new(new NetworkSpec("back") { Internal = true }, "shop", "10.1.0.0/25", [app]),
+            new(new NetworkSpec("front") { Internal = isOtherInternal }, "shop", "10.2.0.0/25", [app]) { Parts = ["10.2.0.0/25", "10.2.64.0/25"] },
+            new(new NetworkSpec("vault") { Internal = true }, "shop", "10.3.0.0/25", [db]),
+        ];
+        DnsClientContainer[] clients =
+        [
+            new([IPAddress.Parse("10.1.0.2"), IPAddress.Parse("10.2.0.2")], ["back", "front"]),
+            new([IPAddress.Parse("10.1.0.3")], ["back"]),
+        ];
+
+        var script = NftablesScriptBuilder.Write("gantry_x", new DesiredNftablesRuleset([], []) { Closed = InternalNetworkSubnets.Of(networks, clients) }, []);
+
+        Assert.Contains($"elements = {{ {exits} }}", script, StringComparison.Ordinal);
+        Assert.Contains("ip saddr 10.1.0.0/25 ip daddr != { 10.1.0.0/25 } ct direction original drop", script, StringComparison.Ordinal);
+        Assert.Contains("ip saddr 10.3.0.0/25 ip daddr != { 10.3.0.0/25 } ct direction original reject", script, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void The_whole_table_is_replaced_by_one_script()

@@ -24,6 +24,19 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_engine_tells_whether_an_external_network_is_internal(bool isInternal)
+    {
+        var network = new AssignedNetwork(new NetworkSpec("proxy", External: true) { Internal = !isInternal }, "shop", null, []);
+        _routes.Follow(new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [network] });
+
+        _routes.Follow(new Dictionary<string, ExternalNetworkSubnet> { ["proxy"] = new("10.55.77.0/24", "10.55.77.1", isInternal) });
+
+        Assert.Equal(isInternal, Assert.Single(_routes.Networks).Spec.Internal);
+    }
+
     [Fact]
     public async Task While_the_manager_is_silent_it_rests_between_its_turns()
     {
