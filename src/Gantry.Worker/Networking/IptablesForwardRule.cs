@@ -25,10 +25,22 @@ internal sealed partial class IptablesForwardRule(string comment)
     public async Task<bool> EnsureAsync(CancellationToken ct)
     {
         // Without the iptables command, nobody can have set FORWARD to DROP with it.
-        if (await TryListAsync(EngineChain, ct) is var (chain, rules))
-            return await EnsureInAsync(chain, rules, ct);
-        return await TryListAsync(ForwardChain, ct) is var (forward, forwardRules)
-            && await EnsureInAsync(forward, forwardRules, ct);
+        if (await TryListAsync(ForwardChain, ct) is not var (forward, forwardRules))
+            return false;
+        if (await TryListAsync(EngineChain, ct) is not var (chain, rules))
+            return await EnsureInAsync(forward, forwardRules, ct);
+        var isAdded = await EnsureInAsync(chain, rules, ct);
+        if (CallsEngineChain(forwardRules))
+        {
+            await RemoveFromAsync(forwardRules, ct);
+            return isAdded;
+        }
+
+        // A firewall that was reloaded has removed the call, until the engine restarts. At the end, its own rules come first.
+        if (forwardRules.Any(IsOurs))
+            return isAdded;
+        await RunAsync(["-A", forward, .. _rule], ct);
+        return true;
     }
 
     public async Task RemoveAsync(CancellationToken ct)
@@ -56,6 +68,9 @@ internal sealed partial class IptablesForwardRule(string comment)
 
         return position;
     }
+
+    /// <summary>Whether packets get from FORWARD to the engine's chain for others. Pure.</summary>
+    public static bool CallsEngineChain(IReadOnlyList<string> forwardRules) => forwardRules.Any(rule => rule.EndsWith($" -j {EngineChain}", StringComparison.Ordinal));
 
     private async Task<bool> EnsureInAsync(string chain, IReadOnlyList<string> rules, CancellationToken ct)
     {
