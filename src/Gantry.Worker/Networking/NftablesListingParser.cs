@@ -12,18 +12,18 @@ internal static class NftablesListingParser
         var routed = new HashSet<PublishedPortKey>();
         foreach (var item in document.RootElement.GetProperty("nftables").EnumerateArray())
         {
-            if (item.TryGetProperty("rule", out var rule) && rule.GetProperty("chain").ValueEquals("ports") && Of(rule) is { } port)
-                routed.Add(port);
+            if (item.TryGetProperty("rule", out var rule) && rule.GetProperty("chain").ValueEquals("ports"))
+                routed.UnionWith(Of(rule));
         }
 
         return routed;
     }
 
     // The rule that accepts DNS queries matches any protocol ("th") and is not a route.
-    private static PublishedPortKey? Of(JsonElement rule)
+    private static IEnumerable<PublishedPortKey> Of(JsonElement rule)
     {
         IPAddress? hostIp = null;
-        PublishedPortKey? port = null;
+        IEnumerable<PublishedPortKey> ports = [];
         foreach (var part in rule.GetProperty("expr").EnumerateArray())
         {
             if (!part.TryGetProperty("match", out var match) || !match.GetProperty("left").TryGetProperty("payload", out var field))
@@ -32,10 +32,18 @@ internal static class NftablesListingParser
             if (field.GetProperty("field").ValueEquals("daddr") && IPAddress.TryParse($"{value}", out var address))
                 hostIp = address;
             else if (field.GetProperty("field").ValueEquals("dport") && Protocol(field.GetProperty("protocol").GetString()) is { } protocol)
-                port = new PublishedPortKey(null, value.GetInt32(), protocol);
+                ports = PortsIn(value).Select(port => new PublishedPortKey(null, port, protocol));
         }
 
-        return port is null ? null : port.Value with { HostIp = hostIp };
+        return ports.Select(port => port with { HostIp = hostIp });
+    }
+
+    private static IEnumerable<int> PortsIn(JsonElement value)
+    {
+        if (value.ValueKind == JsonValueKind.Number)
+            return [value.GetInt32()];
+        var ends = value.GetProperty("range");
+        return Enumerable.Range(ends[0].GetInt32(), ends[1].GetInt32() - ends[0].GetInt32() + 1);
     }
 
     private static PortProtocol? Protocol(string? name) => name switch

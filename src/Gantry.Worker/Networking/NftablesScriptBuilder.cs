@@ -22,13 +22,16 @@ internal static class NftablesScriptBuilder
 
     private const int DnsPort = 53;
 
+    /// <summary>Fewer ports keep a rule each, and with it their own turn among the replicas.</summary>
+    private const int ShortestRange = 16;
+
     private static readonly string SetMark = $"ct mark set ct mark or {Hex(Mark)}";
 
     /// <param name="bridges">Names of the interfaces with the container subnets.</param>
     /// <exception cref="ArgumentException">A route is impossible for any kernel; the message says which.</exception>
     public static string Write(string table, DesiredNftablesRuleset wanted, IReadOnlyList<string> bridges)
     {
-        var routes = Ordered(wanted.Routes);
+        var routes = Ranges(Ordered(wanted.Routes));
         var script = new StringBuilder();
 
         // Adding the table first allows deleting it even if it did not exist. No packet sees a state in between.
@@ -44,7 +47,7 @@ internal static class NftablesScriptBuilder
             wanted.Virtual.Write(script, $"ct mark set ct mark or {Hex(Mark | ServiceVirtualAddresses.Mark)}");
         wanted.Mesh?.Write(script, SetMark);
         WriteHooks(script, wanted);
-        WriteRefusals(script, routes.Where(route => route.Backends.Count == 0));
+        WriteRefusals(script, routes.Where(range => range.First.Backends.Count == 0));
         Line(script, "}");
         return script.ToString();
     }
@@ -63,6 +66,32 @@ internal static class NftablesScriptBuilder
             throw new ArgumentException($"{Describe(twice.First())} has two routes. Merge the backends into one route.");
         return ordered;
     }
+
+    // The kernel takes 25 s to load a rule for each of 10,000 ports, at every change, and answers no other tool meanwhile.
+    private static List<(PortRoute First, int Last)> Ranges(List<PortRoute> routes)
+    {
+        List<(PortRoute First, int Last)> ranges = [];
+        for (var start = 0; start < routes.Count;)
+        {
+            var end = start + 1;
+            while (end < routes.Count && Continues(routes[end - 1], routes[end]))
+                end++;
+            if (end - start >= ShortestRange)
+                ranges.Add((routes[start], routes[end - 1].Port));
+            else
+                ranges.AddRange(routes[start..end].Select(route => (route, route.Port)));
+            start = end;
+        }
+
+        return ranges;
+    }
+
+    // One rule can change only the address, so each port must be the same in the containers.
+    private static bool Continues(PortRoute route, PortRoute next) =>
+        next.Key == route.Key with { Port = route.Port + 1 }
+        && route.Backends.All(b => b.Port == route.Port)
+        && next.Backends.All(b => b.Port == next.Port)
+        && route.Backends.Select(b => b.Address).ToHashSet().SetEquals(next.Backends.Select(b => b.Address));
 
     private static void Check(PortRoute route)
     {
@@ -124,18 +153,18 @@ internal static class NftablesScriptBuilder
         }
     }
 
-    private static void WritePorts(StringBuilder script, List<PortRoute> routes)
+    private static void WritePorts(StringBuilder script, List<(PortRoute First, int Last)> routes)
     {
         Line(script, "  chain ports {");
 
         // Containers send DNS queries to port 53 of the gateway. A stack that publishes port 53 must not block them.
         Line(script, $"    ip daddr @container_subnets meta l4proto {{ tcp, udp }} th dport {DnsPort} return");
-        foreach (var route in routes)
-            Line(script, $"    {Match(route)} {Action(route)}");
+        foreach (var (route, last) in routes)
+            Line(script, $"    {Match(route, last)} {Action(route, isRange: last > route.Port)}");
         Line(script, "  }");
     }
 
-    private static string Action(PortRoute route)
+    private static string Action(PortRoute route, bool isRange)
     {
         // Must not fall through: a route of the same port for all addresses would match.
         if (route.Backends.Count == 0)
@@ -144,7 +173,7 @@ internal static class NftablesScriptBuilder
         var backends = route.Backends.Distinct()
             .OrderBy(b => b.Address.ToString(), StringComparer.Ordinal)
             .ThenBy(b => b.Port)
-            .Select((b, i) => $"{i} : {b.Address} . {b.Port}")
+            .Select((b, i) => isRange ? $"{i} : {b.Address}" : $"{i} : {b.Address} . {b.Port}")
             .ToList();
         return $"{SetMark} "
             + $"dnat ip to numgen inc mod {backends.Count} map {{ {string.Join(", ", backends)} }}";
@@ -177,23 +206,23 @@ internal static class NftablesScriptBuilder
         Line(script, "  }");
     }
 
-    private static void WriteRefusals(StringBuilder script, IEnumerable<PortRoute> routes)
+    private static void WriteRefusals(StringBuilder script, IEnumerable<(PortRoute First, int Last)> routes)
     {
         Line(script, "  chain refuse {");
         Line(script, "    type filter hook input priority -10; policy accept;");
-        foreach (var route in routes)
+        foreach (var (route, last) in routes)
         {
             // Rejects only new connections: one that this host opened may use the same port number on its own side.
             var how = route.Protocol == PortProtocol.Tcp ? "reject with tcp reset" : "reject";
-            Line(script, $"    ct state new {Match(route)} {how}");
+            Line(script, $"    ct state new {Match(route, last)} {how}");
         }
 
         Line(script, "  }");
     }
 
-    private static string Match(PortRoute route)
+    private static string Match(PortRoute route, int last)
     {
-        var port = $"{Name(route.Protocol)} dport {route.Port}";
+        var port = $"{Name(route.Protocol)} dport {route.Port}{(last > route.Port ? $"-{last}" : "")}";
         return route.HostIp is null ? port : $"ip daddr {route.HostIp} {port}";
     }
 

@@ -23,4 +23,12 @@ public sealed class NftablesListingParserTests
 
         Assert.Equal(expected, NftablesListingParser.In(Listing));
     }
+
+    [Fact]
+    public void A_range_is_a_route_for_each_of_its_ports()
+    {
+        var listing = Listing.Replace("\"right\": 8080", "\"right\": {\"range\": [8080, 8082]}", StringComparison.Ordinal);
+
+        Assert.Equal([8080, 8081, 8082], NftablesListingParser.In(listing).Where(key => IPAddress.Loopback.Equals(key.HostIp)).Select(key => key.Port));
+    }
 }

@@ -135,6 +135,29 @@ public sealed class NftablesScriptBuilderTests
             new DesiredNftablesRuleset(routes, [IPNetwork.Parse("10.2.0.0/25"), IPNetwork.Parse("10.1.0.0/25")]),
             bridges);
 
+    /// <summary>moby#35321.</summary>
+    [Fact]
+    public void A_long_range_of_ports_is_one_rule()
+    {
+        PortRoute[] routes =
+        [
+            .. Enumerable.Range(10_000, 10_001).Select(port => Route(null, port, PortProtocol.Udp, $"10.1.0.3:{port}", $"10.1.0.2:{port}")),
+            Route(null, 20_001, PortProtocol.Udp, "10.1.0.2:80", "10.1.0.3:80"),
+            .. Enumerable.Range(30_000, 100).Select(port => Route(null, port, PortProtocol.Udp)),
+        ];
+
+        var rules = NftablesScriptBuilder.Write("gantry_x", new DesiredNftablesRuleset(routes, []), []).Split('\n', StringSplitOptions.TrimEntries);
+
+        string[] expected =
+        [
+            "udp dport 10000-20000 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2, 1 : 10.1.0.3 }",
+            "udp dport 20001 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2 . 80, 1 : 10.1.0.3 . 80 }",
+            "udp dport 30000-30099 return",
+            "ct state new udp dport 30000-30099 reject",
+        ];
+        Assert.Equal(expected, rules.Where(rule => rule.Contains("udp dport", StringComparison.Ordinal)));
+    }
+
     private static PortRoute Route(string? hostIp, int port, PortProtocol protocol, params string[] backends) =>
         new(hostIp is null ? null : IPAddress.Parse(hostIp), port, protocol, [.. backends.Select(IPEndPoint.Parse)]);
 }

@@ -56,8 +56,22 @@ internal static class ServiceItemMapper
     {
         if (spec.Ports.Count == 0 && spec.Container.HostPorts.Count == 0)
             return [];
-        return [.. spec.Ports.Select(service.Numbered).Concat(spec.Container.HostPorts).Select(p => p.ToString())];
+
+        // As docker shows them: a file's range may have thousands.
+        List<(PublishedPort First, PublishedPort Last)> ranges = [];
+        foreach (var port in spec.Ports.Select(service.Numbered).Concat(spec.Container.HostPorts))
+        {
+            if (ranges is [.., var (first, last)] && last.Published > 0 && port == last with { Published = last.Published + 1, Target = last.Target + 1 })
+                ranges[^1] = (first, port);
+            else
+                ranges.Add((port, port));
+        }
+
+        return [.. ranges.Select(r => r.First == r.Last ? r.First.ToString() : RangeText(r.First, r.Last))];
     }
+
+    private static string RangeText(PublishedPort first, PublishedPort last) =>
+        $"{(first.HostIp is null ? "" : first.HostIp + ":")}{first.Published}-{last.Published}->{first.Target}-{last.Target}/{first.Protocol}";
 
     private static Deployment? NewestChange(Snapshot state, Service service) =>
         state.DeploymentsOf(service.Stack).LastOrDefault(d => d.Service is null || d.Service == service.Name);

@@ -1,3 +1,4 @@
+using Gantry.Manager.Api.Views;
 using Gantry.Manager.Endpoints;
 using Gantry.Manager.Planning.Explaining;
 using Gantry.Manager.State;
@@ -77,6 +78,14 @@ public sealed class EndpointsTests
         Assert.Equal(["10.128.0.3"], Backends());
         Assert.Equal(["10.128.0.3"], Answers(Front).Replicas.Select(r => r.Address));
         Assert.Equal("degraded", ServiceExplainer.Of(_tx.State, _service, SampleObjects.Time).Explanation.State);
+    }
+
+    [Fact]
+    public void A_range_of_ports_is_shown_as_a_range()
+    {
+        var spec = _service.FileSpec with { Ports = [new PublishedPort(80, 80), .. Enumerable.Range(0, 3).Select(i => new PublishedPort(81 + i, 81 + i, "udp")), new PublishedPort(84, 90, "udp")] };
+
+        Assert.Equal(["80->80/tcp", "81-83->81-83/udp", "90->84/udp"], ServiceItemMapper.PortsOf(_service, spec));
     }
 
     [Fact]
