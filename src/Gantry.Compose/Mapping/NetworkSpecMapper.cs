@@ -30,17 +30,17 @@ internal static class NetworkSpecMapper
         var draft = new ImmutableRecordBuilder<NetworkSpec>(new NetworkSpec(""));
         Table.Read(value, draft);
         if (draft.Value is { Driver: "overlay", External: false })
-            draft.Value = FromOverlay(draft.Value, value);
+            WarnOfOverlayOptions(draft.Value, value);
         if (draft.Value is not { Ipv6Subnet: { } subnet, EnableIpv6: false, External: false } unused)
             return draft.Value;
         value.Log.Warn(value.Position, "no_effect", $"{value.Path} has the IPv6 subnet {subnet}, which has no effect without enable_ipv6.", "Add `enable_ipv6: true`, or remove the subnet.");
         return unused with { Ipv6Subnet = null, Ipv6Addresses = null };
     }
 
-    // The engine's overlay driver works only in a swarm. Gantry connects the bridges of all nodes, which is what the file asks for.
-    private static NetworkSpec FromOverlay(NetworkSpec network, YamlValue value)
+    // The bridge that stands in for it ignores them.
+    private static void WarnOfOverlayOptions(NetworkSpec network, YamlValue value)
     {
-        var unused = network.Options.Keys.Where(key => key == "encrypted" || key.StartsWith("com.docker.network.driver.overlay.", StringComparison.Ordinal)).ToList();
+        var unused = network.Options.Keys.Where(key => key == "encrypted" || key.StartsWith("com.docker.network.driver.overlay.", StringComparison.Ordinal));
         foreach (var key in unused)
         {
             value.Log.Warn(
@@ -49,8 +49,6 @@ internal static class NetworkSpecMapper
                 $"{value.Path} has the option {ComposeProblemCollector.Quote(key)} of Swarm's overlay driver, which has no effect.",
                 "Remove it. Gantry connects nodes with WireGuard, which encrypts all traffic between them unless the cluster has `--mesh off`.");
         }
-
-        return network with { Driver = "bridge", Options = new SortedDictionary<string, string>(network.Options.ExceptBy(unused, o => o.Key).ToDictionary(), StringComparer.Ordinal) };
     }
 
     private static void CheckIpv4(YamlValue value)

@@ -40,7 +40,7 @@ internal static class ServiceVirtualAddressAllocator
     // Where the engine itself keeps a network internal, its containers cannot send anything beyond its subnet.
     private static List<string> NetworksOf(Snapshot state, Service service) =>
         service.Spec is { Mode: ServiceMode.Replicated or ServiceMode.Global, EndpointMode: null or EndpointMode.Vip } && service.OneOffOf is null
-            ? [.. service.Container.Networks.Select(n => n.Network).Distinct().Where(n => state.FindNetwork(n)?.Spec is { } spec && (spec.SpansNodes || spec is { External: false, Internal: false, Driver: "bridge" }))]
+            ? [.. service.Container.Networks.Select(n => n.Network).Distinct().Where(n => state.FindNetwork(n)?.Spec is { } spec && (spec.SpansNodes || spec is { External: false, Internal: false, IsBridge: true }))]
             : [];
 
     private static bool IsGiven(Service service, string network, IPNetwork range) =>

@@ -62,7 +62,7 @@ internal static class StackHostPrivilegeDetector
         state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Where(v => v.Name == volume).Append(state.FindVolume(volume)?.Spec).OfType<VolumeSpec>();
 
     private static IEnumerable<string> OfNetworks(IEnumerable<NetworkSpec> networks) =>
-        networks.Where(n => n.Driver != "bridge" || n.Options.Count > 0).Select(n => $"networks.{n.Name}: driver {n.Driver}{Options(n.Options)}");
+        networks.Where(n => !n.IsBridge || n.Options.Count > 0).Select(n => $"networks.{n.Name}: driver {n.Driver}{Options(n.Options)}");
 
     private static IEnumerable<string> OfVolumes(IEnumerable<VolumeSpec> volumes) =>
         volumes.Where(ReachesOut).Select(v => $"volumes.{v.Name}: driver {v.Driver}{Options(v.Options)}").Distinct();

@@ -9,6 +9,9 @@ public sealed record NetworkSpec(string Name, bool External = false)
 {
     public string Driver { get; init => field = value ?? "bridge"; } = "bridge";
 
+    /// <summary>Whether each node has a bridge for it. The engine's overlay driver works only in a swarm; Gantry connects bridges instead.</summary>
+    public bool IsBridge => Driver is "bridge" or "overlay";
+
     public bool Internal { get; init; }
 
     public bool Attachable { get; init; }
@@ -17,7 +20,7 @@ public sealed record NetworkSpec(string Name, bool External = false)
     /// Whether containers on different nodes reach each other on it. The engine keeps what is internal and has IPv6 on its own
     /// bridge.
     /// </summary>
-    public bool SpansNodes => !External && Driver == "bridge" && !(Internal && EnableIpv6);
+    public bool SpansNodes => !External && IsBridge && !(Internal && EnableIpv6);
 
     /// <summary>Whether all nodes have the same subnet, the one from the file, and each gives addresses from its own blocks of it.</summary>
     public bool HasOneSubnet => SpansNodes && Subnet is not null;

@@ -80,7 +80,7 @@ internal sealed record ReachableReplicaAddresses(IPNetwork Subnet, bool IsBridge
     public static ReachableReplicaAddresses On(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
     {
         // If the file names its subnet, it is the same on every node, and an address in it alone does not tell where it is.
-        var isBridge = network.Spec is { External: false, Driver: "bridge" };
+        var isBridge = network.Spec is { External: false, IsBridge: true };
         var local = isBridge && network.Spec.Subnet is not null ? clients.SelectMany(c => c.Addresses).ToHashSet() : null;
         return new ReachableReplicaAddresses(IPNetwork.Parse(network.Subnet ?? ""), isBridge, local, mesh);
     }

@@ -62,7 +62,6 @@ public sealed class LoadingRuleTests
 
         Assert.True(Assert.Single(plain.Accepted().Networks).SpansNodes);
         Assert.Empty(plain.Problems());
-        Assert.Equal(["com.docker.network.driver.mtu"], Assert.Single(tuned.Accepted().Networks).Options.Keys);
         Assert.Equal(["no_effect", "no_effect"], tuned.Problems().Select(p => p.Code));
     }
 

@@ -27,7 +27,7 @@ internal static class UnreachableDependencyDetector
     private static bool ShareOnlySeparate(Snapshot state, Service one, Service other)
     {
         var shared = one.Container.Networks.Select(n => n.Network).Intersect(other.Container.Networks.Select(n => n.Network)).Select(state.FindNetwork).ToList();
-        return shared.Count > 0 && shared.TrueForAll(n => n is { Spec: { External: false, Driver: "bridge", SpansNodes: false } });
+        return shared.Count > 0 && shared.TrueForAll(n => n is { Spec: { External: false, IsBridge: true, SpansNodes: false } });
     }
 
     private static HashSet<NodeId> NodesOf(Snapshot state, Service service) =>

@@ -23,7 +23,7 @@ internal static class NetworkCreateRequestMapper
     /// <param name="trusted">Interfaces from which the engine lets packets for a container's own address pass. Empty: its default.</param>
     public static CreateNetworkRequest For(NetworkSpec spec, string? stack, string clusterId, string subnet, string? block, IReadOnlyList<string> trusted) => new(spec.Name)
     {
-        Driver = spec.Driver,
+        Driver = EngineDriverOf(spec),
         // The engine would keep its containers from those on other nodes, too. Our own rules close it instead.
         Internal = spec is { Internal: true, SpansNodes: false } ? true : null,
         Attachable = spec.Attachable ? true : null,
@@ -40,8 +40,10 @@ internal static class NetworkCreateRequestMapper
         },
     };
 
+    private static string EngineDriverOf(NetworkSpec spec) => spec.IsBridge ? "bridge" : spec.Driver;
+
     private static IReadOnlyDictionary<string, string>? OptionsOf(NetworkSpec spec, IReadOnlyList<string> trusted) =>
-        spec.Driver == "bridge" && trusted.Count > 0 ? new Dictionary<string, string>(spec.Options) { [TrustedInterfaces] = string.Join(':', trusted) }
+        spec.IsBridge && trusted.Count > 0 ? new Dictionary<string, string>(spec.Options) { [TrustedInterfaces] = string.Join(':', trusted) }
         : spec.Options.Count > 0 ? spec.Options
         : null;
 
@@ -64,7 +66,7 @@ internal static class NetworkCreateRequestMapper
         var counted = made.Labels.GetValueOrDefault(OptionNames)?.Split(' ') ?? wanted.Options.Keys;
         return new NetworkSpec(made.Name)
         {
-            Driver = made.Driver ?? wanted.Driver,
+            Driver = made.Driver is null || made.Driver == EngineDriverOf(wanted) ? wanted.Driver : made.Driver,
             Internal = made.Internal || made.Labels.ContainsKey(ClosedLabel),
             Attachable = made.Attachable,
             Subnet = made.Addressing.Ranges().FirstOrDefault(),

@@ -44,6 +44,17 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         Assert.Equal("10.55.78.0/24", _worker.Learned["ext"].Subnet);
     }
 
+    [Fact]
+    public async Task An_overlay_network_is_a_bridge_on_the_engine_and_as_the_file_says_for_the_manager()
+    {
+        _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default") { Driver = "overlay" }, "shop", "10.128.0.0/25", [])]);
+
+        await _worker.Node.Networks.EnsureAsync("shop_default", Ct);
+
+        Assert.Equal("bridge", (await _worker.Engine.Networks.InspectAsync("shop_default", Ct)).Driver);
+        Assert.Equal("overlay", Assert.Single((await _worker.Node.Networks.SurveyAsync(Ct)).Made).Driver);
+    }
+
     /// <summary>coolify#1764: <c>docker system prune</c> removes the networks of a stopped stack, and of a job between its runs.</summary>
     [Fact]
     public async Task A_network_that_somebody_removed_is_created_again_for_the_next_task()
