@@ -171,7 +171,7 @@ internal static class TaskCommands
     }
 }
 
-/// <summary>Columns for tasks as in <c>docker service ps</c>: the newest task of a slot first, its predecessors below it.</summary>
+/// <summary>Columns for tasks as in <c>docker service ps</c>: the current task of a slot first, the others below it.</summary>
 internal static class TaskTableDefinition
 {
     public static TableDefinition<TaskItem> Create() => new(
@@ -213,8 +213,10 @@ internal static class TaskTableDefinition
         if (byService != 0)
             return byService;
         var bySlot = a.Slot != b.Slot ? a.Slot.CompareTo(b.Slot) : a.Slot > 0 ? 0 : string.CompareOrdinal(a.Node, b.Node);
-        // Tasks of one commit have the same time.
-        return bySlot != 0 ? bySlot : (b.CreatedAt, b.Revision, b.RestartCount).CompareTo((a.CreatedAt, a.Revision, a.RestartCount));
+        return bySlot != 0 ? bySlot : Rank(b).CompareTo(Rank(a));
+
+        // After a rollback the task that runs is older than those that failed. Tasks of one commit have the same time.
+        static (bool, DateTimeOffset, int, int) Rank(TaskItem task) => (task.Desired <= DesiredTaskState.Running, task.CreatedAt, task.Revision, task.RestartCount);
     }
 
     private static bool IsOlder(TaskItem task, TaskItem? above) =>

@@ -24,6 +24,19 @@ public sealed class ReadOutputTests
     }
 
     [Fact]
+    public async Task After_a_rollback_the_task_that_runs_is_above_the_newer_one_that_failed()
+    {
+        await using var server = new ScriptedServer();
+        var running = Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.FromHours(1));
+        var failed = Canned.Task('b', 1, "failed", TaskState.Failed, TimeSpan.FromSeconds(9)) with { Desired = DesiredTaskState.Shutdown, CreatedAt = running.CreatedAt.AddMinutes(1) };
+        server.Json("GET /v1/tasks?stack=shop&all=true", Canned.List(failed, running), ApiJsonContext.Default.ListResponseTaskItem);
+
+        var result = await new CliRun(server).RunAsync("ps", "shop", "--all", "--format", "{{.DesiredState}}");
+
+        Assert.Equal("Running\nShutdown\n", result.Out);
+    }
+
+    [Fact]
     public async Task Tasks_of_an_overridden_service_say_so_and_a_failed_health_check_is_an_error()
     {
         await using var server = new ScriptedServer();
