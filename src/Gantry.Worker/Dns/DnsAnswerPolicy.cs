@@ -47,8 +47,11 @@ internal static class DnsAnswerPolicy
         if (ReverseAddress(query.Name) is { } address && names.Owns(address))
             return Reverse(query.Type, view.NameOf(address));
 
-        return IsOurs(query.Name) ? NoSuchName : Forward;
+        return IsOurs(query.Name) ? NoSuchName : OfOutsideName(view.Outside);
     }
+
+    // Without a reply the client asks again, and is known by then.
+    private static DnsDecision OfOutsideName(OutsideAccess access) => access == OutsideAccess.Allowed ? Forward : access == OutsideAccess.Denied ? Refused : Drop;
 
     private static DnsDecision OfType(ushort type, IReadOnlyList<NameTarget> targets)
     {

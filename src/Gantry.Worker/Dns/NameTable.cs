@@ -19,11 +19,13 @@ internal sealed class NameTable
     {
         var names = networks.ToDictionary(n => n.Id, n => new NetworkNameIndex(n));
         foreach (var network in networks)
-            _subnets.Add((network.Subnet, ClientVisibleNames.Of([names[network.Id]], [], network.Stack)));
+            _subnets.Add((network.Subnet, ClientVisibleNames.Of([names[network.Id]], [], network.Stack, network.IsInternal ? OutsideAccess.Unknown : OutsideAccess.Allowed)));
 
+        var closed = networks.Where(n => n.IsInternal).Select(n => n.Id).ToHashSet();
         foreach (var client in clients)
         {
-            var view = ClientVisibleNames.Of([.. client.Networks.Where(names.ContainsKey).Select(id => names[id])], client.Servers, client.Stack, OwnNames(client, networks));
+            var outside = client.Servers.Count == 0 && client.Networks.Count > 0 && client.Networks.All(closed.Contains) ? OutsideAccess.Denied : OutsideAccess.Allowed;
+            var view = ClientVisibleNames.Of([.. client.Networks.Where(names.ContainsKey).Select(id => names[id])], client.Servers, client.Stack, outside, OwnNames(client, networks));
             foreach (var address in client.Addresses)
                 _clients[address] = view;
         }
@@ -81,7 +83,7 @@ internal sealed class NameTable
 
 /// <summary>
 /// A container of this node whose address alone does not tell how to answer it, or others: it is on more than one network, on
-/// one that another stack owns or that has the same range on all nodes, or has a health check or its own DNS servers. The engine's resolver queries us
+/// one that is internal, that another stack owns or that has the same range on all nodes, or has a health check or its own DNS servers. The engine's resolver queries us
 /// from inside the container, so we see only the address that its routes choose towards our gateway address, and must look up
 /// its other networks by it.
 /// </summary>
@@ -106,6 +108,21 @@ internal sealed record DnsNetwork(string Id, IPNetwork Subnet, IReadOnlyList<Dns
 {
     /// <summary>The stack that owns the network and has the containers that are not listed as clients. Null: an external network.</summary>
     public string? Stack { get; init; }
+
+    /// <summary>It gives its containers no way out. All of them are listed as clients, a moment after they have started.</summary>
+    public bool IsInternal { get; init; }
+}
+
+/// <summary>Whether a client's questions about other names may leave the node. Questions can carry data out, too.</summary>
+internal enum OutsideAccess
+{
+    Allowed,
+
+    /// <summary>All its networks are internal, and its file names no DNS server.</summary>
+    Denied,
+
+    /// <summary>It has just started on an internal network, and may be on others too.</summary>
+    Unknown,
 }
 
 /// <summary>
@@ -228,10 +245,12 @@ internal sealed class ClientVisibleNames
     /// <summary>DNS servers for names that we do not know. Empty uses the node's.</summary>
     public IReadOnlyList<IPEndPoint> Servers { get; }
 
+    public OutsideAccess Outside { get; private init; }
+
     /// <summary>The names that a container of a stack on these networks sees.</summary>
     /// <param name="own">Names that lead to the container itself if they lead to nothing else.</param>
-    public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, Dictionary<string, NameTarget[]>? own = null) =>
-        new(networks, servers, stack, onlyFullNames: false, own);
+    public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, OutsideAccess outside, Dictionary<string, NameTarget[]>? own = null) =>
+        new(networks, servers, stack, onlyFullNames: false, own) { Outside = outside };
 
     /// <summary>
     /// The names that the host sees: full names of every network. Short names are excluded, because they mean a

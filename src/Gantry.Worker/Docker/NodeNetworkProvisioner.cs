@@ -71,10 +71,10 @@ internal sealed class NodeNetworkProvisioner(
 
     /// <summary>
     /// Whether an address on the network does not tell whose it is: other nodes have the same range, or other stacks than the one
-    /// given may have containers there.
+    /// given may have containers there. On an internal one it does not tell whether the container has a way out.
     /// </summary>
     public bool IsAmbiguous(string network, string stack) =>
-        _assigned.GetValueOrDefault(network) is { } assigned && (assigned.Spec.External || assigned.Spec.Subnet is not null || assigned.Stack != stack);
+        _assigned.GetValueOrDefault(network) is { } assigned && (assigned.Spec.External || assigned.Spec.Internal || assigned.Spec.Subnet is not null || assigned.Stack != stack);
 
     /// <summary>Inspects every assigned external network, because others may create, change or remove them at any time.</summary>
     public async Task LearnAsync(CancellationToken ct)

@@ -62,6 +62,7 @@ internal sealed record ServiceDiscoveryState(
             ])
         {
             Stack = network.Spec.External ? null : network.Stack,
+            IsInternal = network.Spec is { Internal: true, External: false },
         };
     }
 }

@@ -83,10 +83,23 @@ public sealed class DnsAnswerPolicyTests
         Assert.Equal("Refused", Decide(packet, InShop));
     }
 
-    private static string Decide(byte[] packet, IPAddress source)
+    [Theory]
+    [InlineData("back", "Refused")]
+    [InlineData("back front", "forward")]
+    [InlineData("", "drop")]
+    public void No_question_leaves_the_node_for_a_container_that_has_only_internal_networks(string networks, string expected)
+    {
+        var table = new NameTable(
+            [new DnsNetwork("back", IPNetwork.Parse("10.1.0.0/24"), []) { IsInternal = true }, new DnsNetwork("front", IPNetwork.Parse("10.2.0.0/24"), [])],
+            networks.Length == 0 ? [] : [new DnsClientContainer([InShop], networks.Split(' '))]);
+
+        Assert.Equal(expected, Decide(DnsPackets.Question("example.com"), InShop, table));
+    }
+
+    private static string Decide(byte[] packet, IPAddress source, NameTable? table = null)
     {
         var reading = DnsQuery.Read(packet, out var query);
-        var table = NameTableTests.Shop();
+        table ??= NameTableTests.Shop();
         return DnsAnswerPolicy.Decide(reading, query, table.ViewOf(source), table) switch
         {
             DnsDecision.Addresses addresses => string.Join(' ', addresses.All.Select(t => t.Address)),
