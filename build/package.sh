@@ -50,7 +50,7 @@ make_package() {
   rm -rf "$root"
 }
 
-# No distribution in it: the binary, the tools for published ports and the mesh, the libraries that these load, and time zones.
+# No distribution in it: the binary, the tools for published ports, the mesh and secrets, the libraries that these load, and time zones.
 make_gantry_image() {
   local folder="$1" version="$2" root tool xtables
   root="$(mktemp -d)"
@@ -58,7 +58,7 @@ make_gantry_image() {
   mkdir -p "$root"/{etc/ssl/certs,root,run,tmp,usr/bin,usr/sbin,usr/share,var/lib}
   chmod 1777 "$root/tmp"
   cp "$folder/gantry" "$root/usr/bin/gantry"
-  for tool in iptables ip wg; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done
+  for tool in iptables ip wg chown; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done
   # All of the list is read: a reader that leaves early would make dpkg fail now and then.
   xtables="$(dpkg -L iptables | grep '/xtables$')"
   copy_libraries "$root" "$root/usr/bin/gantry" "$root"/usr/sbin/* "$(library libnftables.so.1)" "$(library libssl.so.3)" "$(library libsqlite3.so.0)"

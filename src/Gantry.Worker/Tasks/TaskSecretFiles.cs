@@ -15,14 +15,28 @@ namespace Gantry.Worker.Tasks;
 /// <param name="valueOf">Gets a version of a secret or config from the manager; null when it no longer exists.</param>
 internal sealed class TaskSecretFiles(string folder, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> valueOf)
 {
+    /// <summary>Unlike tmpfs, the kernel never writes it to swap.</summary>
+    private const string Unswappable = "ramfs";
+
     private const int ReadableByAll = 0b100_100_100;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    private static readonly string[] InMemory = ["tmpfs", "ramfs"];
     private static readonly EngineCallDescription Operation = new("make the container");
 
     private readonly Lock _lock = new();
     private Task? _mounting;
+
+    /// <summary>Where the engine finds a node's files. Not in the data folder, which is on disk.</summary>
+    public static string FolderOf(NodeId node) => $"/run/gantry/files/{node}";
+
+    /// <summary>Removes a folder with all its files and its file system. Does nothing if there is none.</summary>
+    public static async Task RemoveFolderAsync(string folder, CancellationToken ct)
+    {
+        if (!Directory.Exists(folder))
+            return;
+        await SystemCommandResult.TryRunAsync("umount", ["--lazy", folder], "", ct);
+        Directory.Delete(folder, recursive: true);
+    }
 
     /// <summary>Writes the task's files. Idempotent.</summary>
     /// <param name="fields">Returns the values of <see cref="SwarmPlaceholderExpander.Fields"/>; only called for values that are templates.</param>
@@ -101,7 +115,6 @@ internal sealed class TaskSecretFiles(string folder, Func<SecretKind, string, in
         File.SetUnixFileMode(path, (UnixFileMode)(grant.Mode ?? ReadableByAll));
     }
 
-    // On most systems /run is in memory anyway.
     private async Task EnsureInMemoryAsync(CancellationToken ct)
     {
         Task mounting;
@@ -113,9 +126,21 @@ internal sealed class TaskSecretFiles(string folder, Func<SecretKind, string, in
     private async Task MountFolderAsync(CancellationToken ct)
     {
         Directory.CreateDirectory(folder, OwnerOnly);
-        if (!InMemory.Contains(new DriveInfo(folder).DriveFormat))
-            await RunAsync("mount", ["-t", "tmpfs", "-o", "mode=0700,nosuid,nodev,noexec", "gantry-files", folder], ct);
+        string[] mount = ["-t", Unswappable, "-o", "mode=0700,nosuid,nodev,noexec", "gantry-files", folder];
+        var format = new DriveInfo(folder).DriveFormat;
+        if (format is not (Unswappable or "tmpfs"))
+            await RunAsync("mount", mount, ct);
+        else if (format != Unswappable && MayMountOver(folder))
+            await SystemCommandResult.TryRunAsync("mount", mount, "", ct);
     }
+
+    // Not over files of an earlier release, which could no longer be removed. And only within a shared mount, as systemd makes /run:
+    // below another one, such as a container's volume, the engine might not see it.
+    private static bool MayMountOver(string folder) =>
+        !Directory.EnumerateFileSystemEntries(folder).Any()
+        && File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(" - ")[0].Split(' '))
+            .Where(fields => $"{folder}/".StartsWith($"{fields[4].TrimEnd('/')}/", StringComparison.Ordinal)).OrderBy(fields => fields[4].Length).LastOrDefault() is { } mount
+        && mount.Skip(6).Any(tag => tag.StartsWith("shared:", StringComparison.Ordinal));
 
     private static async Task RunAsync(string tool, IReadOnlyList<string> arguments, CancellationToken ct)
     {

@@ -8,6 +8,7 @@ using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Session.Https;
+using Gantry.Worker.Tasks;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Commands;
@@ -60,7 +61,7 @@ internal static class WorkerUninstallCommand
         var dataDir = ServerAndWorkerOptions.Text("--data-dir", "Data directory of the worker (default /var/lib/gantry)", "DIR");
         var engine = ServerAndWorkerOptions.Text("--engine", "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)", "unix://PATH");
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation" };
-        var command = new Command("uninstall", "Remove everything that a stopped worker created on this machine: containers, networks, firewall rules, the mesh network and the data directory. Images and volumes are not removed")
+        var command = new Command("uninstall", "Remove everything that a stopped worker created on this machine: containers, secrets, networks, firewall rules, the mesh network and the data directory. Images and volumes are not removed")
         {
             dataDir, engine, yes,
         };
@@ -78,6 +79,7 @@ internal static class WorkerUninstallCommand
             var (containers, networks) = await RemoveAsync(docker, node.ClusterId, ct);
             await new PortRouteReconciler(node.ClusterId[..RandomId.ShownLength], NullLogger<PortRouteReconciler>.Instance).RemoveAllAsync(ct);
             await new MeshInterface(WorkerComponents.MeshNameOf(node.Id), key: null).RemoveAsync(ct);
+            await TaskSecretFiles.RemoveFolderAsync(TaskSecretFiles.FolderOf(node.Id), ct);
             Directory.Delete(folder, recursive: true);
             printer.Line($"Removed {containers} containers, {networks} networks, the firewall rules and the data directory {folder}.");
             printer.Note($"The cluster still lists the node. Remove it with 'gantry node rm {node.Name}'.");

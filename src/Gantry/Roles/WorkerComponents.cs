@@ -25,9 +25,6 @@ internal sealed class WorkerComponents : IDisposable
 
     private const string ProcFolder = "/proc";
 
-    /// <summary>Where the engine finds the secrets and configs of tasks. Not in the data folder, which is on disk.</summary>
-    private const string FilesFolder = "/run/gantry/files";
-
     /// <summary>Private keys are in there too.</summary>
     private const string IngressFolders = "/run/gantry/ingress";
 
@@ -63,7 +60,7 @@ internal sealed class WorkerComponents : IDisposable
             _engine, clusterId, images, networks, volumes,
             new ProbeRunner(_engine, time), new TaskStatusOutbox(), new ContainerStartLimiter(StartsPerCore * Environment.ProcessorCount), Identity)
         {
-            Files = new TaskSecretFiles($"{FilesFolder}/{Identity.Id}", (kind, name, version, ct) => link.SecretForAsync(Identity.Id, kind, name, version, ct)),
+            Files = new TaskSecretFiles(TaskSecretFiles.FolderOf(Identity.Id), (kind, name, version, ct) => link.SecretForAsync(Identity.Id, kind, name, version, ct)),
             VolumeContents = new VolumeArchiver(_engine, volumes, settings.DataDirectory),
             Published = published,
             HasProcess = container => processes.IsRunning(container.Pid, container.Id),

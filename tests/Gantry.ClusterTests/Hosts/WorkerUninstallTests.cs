@@ -1,4 +1,5 @@
 using Gantry.ClusterTests.Testing;
+using Gantry.Worker.Tasks;
 
 namespace Gantry.ClusterTests.Hosts;
 
@@ -16,7 +17,7 @@ public sealed class WorkerUninstallTests
         """;
 
     [Fact]
-    public async Task Containers_networks_packet_rules_and_data_are_gone_once_the_worker_has_stopped()
+    public async Task Containers_secrets_networks_packet_rules_and_data_are_gone_once_the_worker_has_stopped()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
@@ -26,6 +27,10 @@ public sealed class WorkerUninstallTests
         await cluster.Server.DeployAndWaitAsync(RandomStack.Named("web"), Web, ct);
         Assert.NotEqual(before, await StateAsync());
 
+        // Put there by hand: the engines of a lab do not see what a worker mounts.
+        var files = TaskSecretFiles.FolderOf((await cluster.Server.Api.NodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id);
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(files).FullName, "secret"), "clear", ct);
+
         var running = await Assert.ThrowsAnyAsync<Exception>(UninstallAsync);
         Assert.Contains($"A worker that uses {worker.DataDirectory} is already running", running.Message, StringComparison.Ordinal);
 
@@ -34,6 +39,7 @@ public sealed class WorkerUninstallTests
 
         Assert.Equal("", await StateAsync());
         Assert.False(Directory.Exists(worker.DataDirectory));
+        Assert.False(Directory.Exists(files));
 
         Task<string> UninstallAsync() => machine.Network.RunAsync(
             ct, GantryBinary.Worker, "worker", "uninstall", "--data-dir", worker.DataDirectory, "--engine", $"unix://{machine.Engine.SocketPath}", "--yes");

@@ -94,7 +94,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         (await DeployAsync()).Expect(0);
 
         var container = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct)).Id;
-        Assert.Equal("tmpfs\ntmpfs\n440 7 8", await ExecAsync(container, "stat -f -c %T /run/secrets/password /etc/greeting; stat -c '%a %u %g' /etc/greeting"));
+        Assert.Equal("ramfs\nramfs\n440 7 8", await ExecAsync(container, "stat -f -c %T /run/secrets/password /etc/greeting; stat -c '%a %u %g' /etc/greeting"));
         foreach (var attempt in (string[])["echo x >/run/secrets/password", "chmod 666 /etc/greeting", "rm -f /etc/greeting"])
             Assert.NotEqual(0, (await HostTool.TryRunAsync(Ct, "docker", "exec", "--user", "0", container, "sh", "-c", attempt)).ExitCode);
         var files = (await HostTool.RunAsync(Ct, "docker", "inspect", "--format", "{{range .Mounts}}{{println .Source}}{{end}}", container)).Split('\n', StringSplitOptions.RemoveEmptyEntries);

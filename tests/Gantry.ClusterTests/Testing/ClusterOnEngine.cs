@@ -62,9 +62,6 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
             await IgnoreMissingAsync(engine.Networks.RemoveAsync(network.Id, ct));
         foreach (var volume in await engine.Volumes.ListAsync(Ours, ct))
             await IgnoreMissingAsync(engine.Volumes.RemoveAsync(volume.Name, force: true, ct));
-
-        // Where the files of secrets were, which a worker that is killed leaves mounted.
-        await HostTool.TryRunAsync(ct, "umount", $"/run/gantry/files/{clusterId}");
     }
 
     /// <returns>Everything that carries the cluster's name on this machine; empty when it left nothing.</returns>

@@ -1,6 +1,8 @@
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Api;
 using Gantry.Model.Faults;
+using Gantry.Model.Ids;
+using Gantry.Worker.Tasks;
 
 namespace Gantry.ClusterTests.Testing;
 
@@ -132,6 +134,8 @@ internal sealed class ServerProcess : IAsyncDisposable
             // On a host of its own all goes with the host.
             if (_cluster is not null && _place.Host is null)
                 await _cluster.RemoveAllAsync(_place.EngineGoesToo, deadline.Token);
+            if (Path.Combine(DataDirectory, "node.id") is var id && File.Exists(id) && RandomId.TryParse((await File.ReadAllTextAsync(id, deadline.Token)).Trim(), out var node))
+                await TaskSecretFiles.RemoveFolderAsync(TaskSecretFiles.FolderOf(new NodeId(node)), deadline.Token);
         }
         finally
         {

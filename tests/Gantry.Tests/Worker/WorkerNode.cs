@@ -156,8 +156,7 @@ internal sealed class WorkerNode : IAsyncDisposable
     {
         Engine.ComeUp();
         Engine.Gate.Resume();
-        if (Directory.Exists(_files))
-            Directory.Delete(_files, recursive: true);
+        await TaskSecretFiles.RemoveFolderAsync(_files, CancellationToken.None);
         Engine.Gate.Fault = _ => null;
         Engine.Gate.Duration = _ => TimeSpan.Zero;
         await _stop.CancelAsync();

@@ -1,0 +1,40 @@
+using Gantry.DockerTests.Testing;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+using Gantry.Worker.Tasks;
+
+namespace Gantry.DockerTests.Docker;
+
+public sealed class TaskSecretFilesTests
+{
+    /// <param name="propagation">Of /run: shared under systemd, private as a container's volume.</param>
+    [Theory]
+    [InlineData("--make-shared", "ramfs")]
+    [InlineData("--make-private", "tmpfs")]
+    public async Task Secrets_cannot_be_swapped_out_wherever_the_engine_sees_what_the_worker_mounts(string propagation, string fileSystem)
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var run = Directory.CreateTempSubdirectory("gantry-run-").FullName;
+        await HostTool.RunAsync(ct, "mount", "-t", "tmpfs", propagation, "gantry-test", run);
+        try
+        {
+            var (folder, ids) = (Path.Combine(run, "files"), IdGenerator.Secure());
+            var files = new TaskSecretFiles(folder, (_, _, _, _) => Task.FromResult<SecretValue?>(new SecretValue([1])));
+            var spec = new ContainerSpec("app") { Secrets = [new SecretOrConfigMount("key", "/run/secrets/key")] };
+            var task = new AssignedTask(ids.NextTask(), "shop", "web", ids.NextService(), Slot: 1, Revision: 1, "hash", "app", spec, DesiredTaskState.Running, TaskState.Assigned);
+
+            var mounted = await files.MountAsync(task, () => throw new InvalidOperationException("It is no template."), ct);
+
+            Assert.Equal(fileSystem, await HostTool.RunAsync(ct, "stat", "-f", "-c", "%T", Assert.Single(mounted.Mounts).Source!));
+            await TaskSecretFiles.RemoveFolderAsync(folder, ct);
+            Assert.Empty(Directory.GetFileSystemEntries(run));
+        }
+        finally
+        {
+            await HostTool.RunAsync(CancellationToken.None, "umount", "--lazy", run);
+            Directory.Delete(run);
+        }
+    }
+}
