@@ -37,12 +37,15 @@ internal static class ImageVolumeNetworkMapper
         Nodes = [.. onNodes.Select(n => n.Name).Distinct().Order(StringComparer.Ordinal)],
     };
 
+    // A service that has not run yet, such as a scheduled job, is listed with the others of its tag, if they agree.
     private static IEnumerable<ImageItem> UsedImages(Snapshot state) =>
         from service in state.Services
         where !service.IsRemoved
-        let revision = state.FindRevision(service.Id, service.Revision)
-        let identity = service.FileSpec.ImageByName ? null : revision?.ImageIdentity
-        group (service, revision) by (service.Spec.Container.Image, identity) into image
+        group (Service: service, Revision: state.FindRevision(service.Id, service.Revision)) by service.Spec.Container.Image into ofTag
+        let known = ofTag.Where(u => !u.Service.FileSpec.ImageByName).Select(u => u.Revision?.ImageIdentity).OfType<string>().Distinct().ToList()
+        from user in ofTag
+        let identity = user.Service.FileSpec.ImageByName ? null : user.Revision?.ImageIdentity ?? (known is [var only] ? only : null)
+        group (service: user.Service, revision: user.Revision) by (Image: ofTag.Key, identity) into image
         orderby image.Key.Image, image.Key.identity
         select new ImageItem(
             image.Key.Image,

@@ -76,7 +76,7 @@ internal static class WatchableLists
         (_, change) => change switch
         {
             ObjectChange.Of<Node> { Latest: var node } => [node.Id.ToString()],
-            ObjectChange.Of<ServiceTask> { Old.HoldsResources: var held, New: var task } when task?.NodeId is { } node && held != task.HoldsResources => [node.ToString()],
+            ObjectChange.Of<ServiceTask> { Old: var old, New: { NodeId: { } node } task } when (old?.HoldsResources ?? false) != task.HoldsResources => [node.ToString()],
             ObjectChange.Of<ServiceTask> { Old: { NodeId: { } node, HoldsResources: true }, New: null } => [node.ToString()],
             _ => [],
         },

@@ -35,6 +35,25 @@ public sealed class ControlApiDependenciesTests
     }
 
     [Fact]
+    public async Task An_image_is_listed_once_though_one_of_its_services_has_not_run_yet()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.DeployAsync("shop", "services: {web: {image: web:1}, later: {image: web:1, deploy: {replicas: 0}}}")).Dispose();
+        await rig.WhenInServiceAsync("shop", 1);
+        await rig.Store.UpdateAsync(
+            tx =>
+            {
+                tx.Put(tx.State.FindRevision(tx.State.FindService("shop", "web")!.Id, 1)! with { PinnedImage = "sha256:ab12" });
+                return true;
+            },
+            TestContext.Current.CancellationToken);
+
+        var image = Assert.Single((await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items);
+
+        Assert.Equal(["shop_later", "shop_web"], image.UsedBy);
+    }
+
+    [Fact]
     public async Task The_answer_to_a_deploy_tells_what_it_does()
     {
         await using var rig = await ApiRig.StartAsync();

@@ -27,6 +27,19 @@ public sealed class WatchTests
         Assert.Equal(("change", "shop"), (change.EventType, JsonSerializer.Deserialize(change.Data, ApiJsonContext.Default.WatchEventStackItem)!.Id));
     }
 
+    [Fact]
+    public async Task A_watched_node_counts_a_task_that_is_created_and_placed_in_one_commit()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await using var events = await OpenAsync(rig, "/v1/nodes?watch=true");
+        await NextAsync(events);
+
+        (await rig.DeployAsync("shop", "services: {web: {image: web:1, network_mode: none}}")).Dispose();
+
+        var change = await NextAsync(events).WaitAsync(TimeSpan.FromSeconds(30), TimeProvider.System, TestContext.Current.CancellationToken);
+        Assert.Equal(1, JsonSerializer.Deserialize(change.Data, ApiJsonContext.Default.WatchEventNodeItem)!.Item!.Tasks);
+    }
+
     [Theory]
     [InlineData("nodes", "n1")]
     [InlineData("volumes", "shop_data")]
