@@ -42,6 +42,7 @@ internal sealed partial class SteadyText
         line = Share().Replace(line, "1.5%");
         line = Revision().Replace(line, "$1\"1.42\"");
         line = Share01().Replace(line, "${before}0.015");
+        line = Seconds().Replace(line, "${before}1.5");
         line = Kernel().Replace(line, "${before}6.1.0-18-amd64");
         line = Usage().Replace(line, "${before}1048576");
         return Size().Replace(line, "4MiB");
@@ -119,6 +120,9 @@ internal sealed partial class SteadyText
 
     [GeneratedRegex(@"(?<before>""(memoryUsedBytes|diskUsedBytes|memoryBytes(?="": [1-9])|diskBytes|cpus)"": )\d+")]
     private static partial Regex Usage();
+
+    [GeneratedRegex(@"(?<before>""readyAfterSeconds"": )[\d.]+")]
+    private static partial Regex Seconds();
 
     [GeneratedRegex(@"(?<before>""kernel"": "")[^""]+")]
     private static partial Regex Kernel();
