@@ -15,23 +15,22 @@ publish() {
 
 # publish_binary FOLDER amd64|arm64
 publish_binary() {
-  local folder="$1" runtime flags=() strip=strip
+  local folder="$1" runtime flags=()
   case "$2" in
     amd64) runtime=linux-x64 ;;
     arm64)
       runtime=linux-arm64
       if [ "$own_arch" != arm64 ]; then
         install "${cross_packages[@]}"
-        flags=(-p:LinkerFlavor=lld)
-        strip=aarch64-linux-gnu-strip
+        flags=(-p:LinkerFlavor=lld -p:ObjCopyName=aarch64-linux-gnu-objcopy)
       fi
       ;;
     *) die "Gantry is built for amd64 and arm64, not for '$2'." ;;
   esac
-  # Line numbers for a native debugger are not shipped, and slow the compiler down; stack traces have their own data. The file in
-  # artifacts/publish keeps the names of its functions, for profilers.
+  # Symbols are not shipped, and are a third of what the compiler writes; stack traces have their own data. A profiler needs the
+  # gantry.dbg of a plain `dotnet publish`.
   dotnet publish src/Gantry -c Release -r "$runtime" -v quiet -p:NativeDebugSymbols=false "${flags[@]}"
-  command install -D -m 755 --strip --strip-program="$strip" "artifacts/publish/Gantry/release_$runtime/gantry" "$folder/gantry"
+  command install -D -m 755 "artifacts/publish/Gantry/release_$runtime/gantry" "$folder/gantry"
 }
 
 make_package() {
