@@ -50,7 +50,7 @@ internal static class DnsAnswerPolicy
         return IsOurs(query.Name) ? NoSuchName : OfOutsideName(view.Outside);
     }
 
-    // Without a reply the client asks again, and is known by then.
+    // The query has waited for its client to be listed. Without a reply the client asks again.
     private static DnsDecision OfOutsideName(OutsideAccess access) => access == OutsideAccess.Allowed ? Forward : access == OutsideAccess.Denied ? Refused : Drop;
 
     private static DnsDecision OfType(ushort type, IReadOnlyList<NameTarget> targets)

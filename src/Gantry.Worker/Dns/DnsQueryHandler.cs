@@ -6,7 +6,7 @@ namespace Gantry.Worker.Dns;
 /// <param name="names">Called once per packet.</param>
 /// <param name="seed">Seed for the order of addresses; the same seed gives the same orders.</param>
 internal sealed class DnsQueryHandler(
-    Func<NameTable> names, UpstreamReplyCache upstreams, UpstreamQueryRateLimiter rates, DnsCounters counters, uint seed)
+    Func<NameTable> names, UpstreamReplyCache upstreams, UpstreamQueryRateLimiter rates, StartingDnsClients starting, DnsCounters counters, uint seed)
 {
     // Unknown clients share one rate limit, because their addresses may be forged.
     private static readonly IPAddress Strangers = IPAddress.None;
@@ -17,7 +17,7 @@ internal sealed class DnsQueryHandler(
 
     /// <summary>Answers the query from memory if possible.</summary>
     /// <param name="length">Length of the reply; 0 if there is none (yet).</param>
-    /// <returns>True when the packet must be forwarded.</returns>
+    /// <returns>True when the packet must be forwarded, or wait until its client is known.</returns>
     public bool MustForward(
         ReadOnlySpan<byte> packet, IPAddress client, bool overTcp, Span<byte> reply, out DnsQuery query, out int length)
     {
@@ -25,7 +25,10 @@ internal sealed class DnsQueryHandler(
         length = 0;
         var table = names();
         var view = table.ViewOf(client);
-        var decision = DnsAnswerPolicy.Decide(DnsQuery.Read(packet, out query), query, view, table);
+        var reading = DnsQuery.Read(packet, out query);
+        var decision = DnsAnswerPolicy.Decide(reading, query, view, table);
+        if (MayChange(reading, decision, table, client))
+            return true;
         if (decision is DnsDecision.Forward && upstreams.Find(query, view?.Servers ?? []) is { } known)
         {
             length = DnsReplyWriter.WriteForwarded(reply, known, packet, query, DnsReplyWriter.Limit(query, overTcp));
@@ -49,12 +52,19 @@ internal sealed class DnsQueryHandler(
         return false;
     }
 
-    /// <returns>The reply's length.</returns>
+    /// <returns>The reply's length; 0 if there is none.</returns>
     public async Task<int> ForwardAsync(
         ReadOnlyMemory<byte> packet, DnsQuery query, IPAddress client, bool overTcp, Memory<byte> reply, CancellationToken ct)
     {
-        counters.CountForwarded();
         var limit = DnsReplyWriter.Limit(query, overTcp);
+        await starting.WaitWhileAsync(() => MayChange(QueryParseResult.Query, DecideNow(query, client), names(), client), ct);
+        if (DecideNow(query, client) is not DnsDecision.Forward and var decision)
+        {
+            Count(decision);
+            return decision is DnsDecision.Drop ? 0 : DnsReplyWriter.Write(reply.Span, packet.Span, query, decision, limit, NextOrder());
+        }
+
+        counters.CountForwarded();
         var own = names().ViewOf(client)?.Servers ?? [];
         if (await upstreams.QueryAsync(packet, query, own, ct) is { } answer)
             return DnsReplyWriter.WriteForwarded(reply.Span, answer, packet.Span, query, limit);
@@ -63,6 +73,16 @@ internal sealed class DnsQueryHandler(
         var failure = new DnsDecision.EmptyReply(ResponseCode.ServerFailure);
         return DnsReplyWriter.Write(reply.Span, packet.Span, query, failure, limit, first: 0);
     }
+
+    private DnsDecision DecideNow(in DnsQuery query, IPAddress client)
+    {
+        var table = names();
+        return DnsAnswerPolicy.Decide(QueryParseResult.Query, query, table.ViewOf(client), table);
+    }
+
+    private bool MayChange(QueryParseResult reading, DnsDecision decision, NameTable table, IPAddress client) =>
+        reading == QueryParseResult.Query && decision is DnsDecision.Drop or DnsDecision.EmptyReply { Code: ResponseCode.NameError }
+        && starting.IsAnyExpected && !table.Lists(client);
 
     private void Count(DnsDecision decision)
     {
@@ -80,6 +100,47 @@ internal sealed class DnsQueryHandler(
         var mixed = Interlocked.Increment(ref _answers) * 0x9E3779B1u;
         mixed = (mixed ^ (mixed >> 16)) * 0x85EBCA6Bu;
         return mixed ^ (mixed >> 13);
+    }
+}
+
+/// <summary>
+/// Containers that are starting on several networks. The engine tells their addresses only afterwards, and until then they are known
+/// by one subnet alone. A program such as nginx asks at once, and ends if it is told that a name of another network does not exist.
+/// </summary>
+internal sealed class StartingDnsClients(TimeProvider time)
+{
+    /// <summary>From the end of a start until its addresses are in the name table: some 10 ms, on a busy node far more.</summary>
+    private static readonly TimeSpan ListedWithin = TimeSpan.FromSeconds(2);
+
+    /// <summary>Clients on one network are never listed, and wait this long meanwhile. Resolvers ask again after 2.5 s or more.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
+
+    private int _starting;
+    private long _lastEnded;
+
+    public bool IsAnyExpected => Volatile.Read(ref _starting) > 0 || (Volatile.Read(ref _lastEnded) is not 0 and var ended && time.GetElapsedTime(ended) < ListedWithin);
+
+    public async Task DuringAsync(Func<Task> start)
+    {
+        Interlocked.Increment(ref _starting);
+        try
+        {
+            await start();
+        }
+        finally
+        {
+            Volatile.Write(ref _lastEnded, time.GetTimestamp());
+            Interlocked.Decrement(ref _starting);
+        }
+    }
+
+    public async Task WaitWhileAsync(Func<bool> isUnknown, CancellationToken ct)
+    {
+        var since = time.GetTimestamp();
+        while (isUnknown() && time.GetElapsedTime(since) < LongestWait)
+            await Task.Delay(Interval, time, ct);
     }
 }
 

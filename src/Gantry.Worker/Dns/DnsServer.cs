@@ -50,10 +50,11 @@ internal sealed partial class DnsServer : BackgroundService
         _time = time;
         _log = log;
         _wanted = WithLoopback([]);
+        Starting = new StartingDnsClients(time);
 
         // Never query ourselves: a resolv.conf with one of our own addresses would cause an endless loop.
         var others = new UpstreamQueryForwarder(() => [.. upstreams().Where(server => !_wanted.Contains(server))], time);
-        _resolver = new DnsQueryHandler(() => Names, new UpstreamReplyCache(others, time), new UpstreamQueryRateLimiter(time), Counters, (uint)random.Next());
+        _resolver = new DnsQueryHandler(() => Names, new UpstreamReplyCache(others, time), new UpstreamQueryRateLimiter(time), Starting, Counters, (uint)random.Next());
     }
 
     /// <summary>Replaced by a single write; a running query sees either the old table or the new one, never a mixture.</summary>
@@ -64,6 +65,8 @@ internal sealed partial class DnsServer : BackgroundService
     }
 
     public DnsCounters Counters { get; } = new();
+
+    public StartingDnsClients Starting { get; }
 
     /// <summary>Addresses that could not be bound, with the reason. They are retried four times a second.</summary>
     public IReadOnlyDictionary<IPEndPoint, string> Problems => Volatile.Read(ref _problems);

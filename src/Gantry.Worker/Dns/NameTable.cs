@@ -35,6 +35,9 @@ internal sealed class NameTable
 
     public static NameTable Empty { get; } = new([], []);
 
+    /// <summary>Whether the client is known by its address, with all its networks, and not only by its subnet.</summary>
+    public bool Lists(IPAddress source) => _clients.ContainsKey(source) || IPAddress.IsLoopback(source);
+
     /// <returns>Null for an unknown client: its address is neither in a known subnet nor loopback.</returns>
     public ClientVisibleNames? ViewOf(IPAddress source)
     {

@@ -55,8 +55,8 @@ internal sealed class UdpQueryListener(Socket socket, DnsQueryHandler resolver, 
             try
             {
                 var reply = new byte[DnsReplyWriter.LargestUdpPayload];
-                var length = await resolver.ForwardAsync(packet, query, client.Address, overTcp: false, reply, ct);
-                Send(reply.AsSpan(0, length), client);
+                if (await resolver.ForwardAsync(packet, query, client.Address, overTcp: false, reply, ct) is > 0 and var length)
+                    Send(reply.AsSpan(0, length), client);
             }
             catch (OperationCanceledException) when (ct.IsCancellationRequested)
             {

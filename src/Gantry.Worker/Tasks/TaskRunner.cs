@@ -288,7 +288,8 @@ internal sealed partial class TaskRunner(
         try
         {
             Failpoint.Pass("worker.before-start");
-            await node.Engine.Containers.StartAsync(ContainerKey, ct);
+            Task StartAsync() => node.Engine.Containers.StartAsync(ContainerKey, ct);
+            await (_wanted.Container.Networks.Count > 1 ? node.StartOnSeveralNetworks(StartAsync) : StartAsync());
             Failpoint.Pass("worker.after-start");
             _isStale = true;
         }

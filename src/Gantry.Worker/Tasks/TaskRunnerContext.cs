@@ -31,6 +31,9 @@ internal sealed record TaskRunnerContext(
     /// <summary>The containers that published ports lead to.</summary>
     public PublishedBackendAddresses Published { get; init; } = new();
 
+    /// <summary>Runs the start of a container on several networks: see <see cref="Dns.StartingDnsClients"/>.</summary>
+    public Func<Func<Task>, Task> StartOnSeveralNetworks { get; init; } = static start => start();
+
     /// <summary>Returns the number of connections that others have open to a container, given its first process.</summary>
     public Func<int, int> ConnectionsOf { get; init; } = InboundConnectionCounter.Of;
 

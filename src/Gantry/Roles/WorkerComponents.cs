@@ -63,6 +63,7 @@ internal sealed class WorkerComponents : IDisposable
             Files = new TaskSecretFiles(TaskSecretFiles.FolderOf(Identity.Id), (kind, name, version, ct) => link.SecretForAsync(Identity.Id, kind, name, version, ct)),
             VolumeContents = new VolumeArchiver(_engine, volumes, settings.DataDirectory),
             Published = published,
+            StartOnSeveralNetworks = dns.Starting.DuringAsync,
             HasProcess = container => processes.IsRunning(container.Pid, container.Id),
             WhenProcessEnds = _exits.Watch,
         };

@@ -1,0 +1,26 @@
+using Gantry.ClusterTests.Testing;
+
+namespace Gantry.ClusterTests.Operations;
+
+public sealed class FirstLookupTests(SharedServer shared) : IClassFixture<SharedServer>
+{
+    /// <summary>As nginx does, each replica asks once, as the first thing that it does, and ends if a name is unknown.</summary>
+    private const string Compose = """
+        services:
+          web: {image: "busybox:1.36", command: sleep infinity, stop_signal: SIGKILL, networks: [front]}
+          db: {image: "busybox:1.36", command: sleep infinity, stop_signal: SIGKILL, networks: [back]}
+          proxy:
+            image: busybox:1.36
+            command: [sh, -c, "nslookup -type=a web & w=$$!; nslookup -type=a db && wait $$w && exec sleep infinity"]
+            stop_signal: SIGKILL
+            restart: "no"
+            networks: [front, back]
+            depends_on: [web, db]
+            deploy: {replicas: 4}
+        networks: {front: {}, back: {}}
+        """;
+
+    [Fact]
+    public Task A_container_on_two_networks_finds_names_of_both_from_its_first_moment() =>
+        shared.Process.DeployAndWaitAsync(RandomStack.Named("first"), Compose, TestContext.Current.CancellationToken);
+}
