@@ -12,12 +12,8 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
     /// <summary>What a machine downloads.</summary>
     private const long MostArchiveBytes = 30_000_000 + PageBytes;
 
-    /// <summary>
-    /// Over the 60 MB that it should have: see benchmarks/RESULTS.md. It was 70 until users and roles came, whose types and their
-    /// JSON are 1.5 MB; usage over time and what the security list asked for are 0.1 MB, sealed events 0.7 MB,
-    /// published ports over IPv6 and fuller names and messages 0.2 MB.
-    /// </summary>
-    private const long MostImageBytes = 72_500_000 + PageBytes;
+    /// <summary>Over the 60 MB that it had before the ingress, releases and users came: see benchmarks/PROFILES.md.</summary>
+    private const long MostImageBytes = 71_000_000 + PageBytes;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-package-");
 
