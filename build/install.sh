@@ -50,6 +50,7 @@ publish_packages=(
 cross_packages=(
   lld
   gcc-aarch64-linux-gnu
+  libc6-dev-arm64-cross   # only recommended by the compiler
 )
 
 is_installed() {
