@@ -5,6 +5,8 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>One server for the tests of a class, each of which has a stack of its own name.</summary>
 public sealed class SharedServer(LocalEngine engine) : IAsyncLifetime
 {
+    private static int _started;
+
     private ServerProcess? _process;
 
     internal ServerProcess Process => _process ?? throw new InvalidOperationException("Not started yet.");
@@ -12,6 +14,10 @@ public sealed class SharedServer(LocalEngine engine) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _process = await ServerProcess.StartAsync(engine, TestContext.Current.CancellationToken);
+
+        // Servers on one engine otherwise choose the same subnets, and answer each other's DNS questions until they notice.
+        var pool = $"10.{16 + (Interlocked.Increment(ref _started) % 32)}.0.0/16";
+        (await new GantryCommand(_process.Folder).RunAsync(TestContext.Current.CancellationToken, "--host", $"unix://{_process.SocketPath}", "cluster", "update", "--address-pool", pool)).Expect(0);
         await _process.UntilItsNodeIsReadyAsync(TestContext.Current.CancellationToken);
     }
 
