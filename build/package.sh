@@ -58,11 +58,12 @@ make_gantry_image() {
   chmod 1777 "$root/tmp"
   cp "$folder/gantry" "$root/usr/bin/gantry"
   for tool in iptables ip wg chown; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done
+  ln "$root/usr/sbin/iptables" "$root/usr/sbin/ip6tables"
   # All of the list is read: a reader that leaves early would make dpkg fail now and then.
   xtables="$(dpkg -L iptables | grep '/xtables$')"
   copy_libraries "$root" "$root/usr/bin/gantry" "$root"/usr/sbin/* "$(library libnftables.so.1)" "$(library libssl.so.3)" "$(library libsqlite3.so.0)"
   mkdir -p "$root$xtables"
-  cp -d "$xtables"/lib{xt,ipt}_*.so "$root$xtables"
+  cp -d "$xtables"/lib{xt,ipt,ip6t}_*.so "$root$xtables"
   cp -L /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
   cp -a /usr/share/zoneinfo "$root/usr/share/"
   # Other forms of the same data, which .NET does not read.

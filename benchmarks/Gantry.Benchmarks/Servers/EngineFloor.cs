@@ -31,7 +31,7 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
         using var turns = new SemaphoreSlim(AtOnce);
         var spec = Read(stack, replicas);
         var begin = time.GetTimestamp();
-        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(spec.Networks.Single(), stack, _cluster, Subnet, block: null, []), ct);
+        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
         var service = spec.Services.Single();
         var containers = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(TaskOf(stack, slot, service), turns, ct)));
         var last = await events.LastAsync(ct);
@@ -47,7 +47,7 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
     {
         using var turns = new SemaphoreSlim(AtOnce);
         var spec = Read(stack, replicas);
-        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(spec.Networks.Single(), stack, _cluster, Subnet, block: null, []), ct);
+        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
         var service = spec.Services.Single();
         var old = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(TaskOf(stack, slot, service), turns, ct)));
 

@@ -34,7 +34,7 @@ internal static class PortAndSubnetAllocator
     {
         var state = tx.State;
         foreach (var network in state.Networks.Where(n => n.Subnets.Keys.Concat(n.Problems.Keys).Any(IsGone)).TakeWhile(_ => !tx.IsFull))
-            tx.Put(network with { Subnets = Known(network.Subnets), Blocks = Known(network.Blocks), Problems = Known(network.Problems) });
+            tx.Put(network with { Subnets = Known(network.Subnets), Blocks = Known(network.Blocks), Ipv6Blocks = Known(network.Ipv6Blocks), Problems = Known(network.Problems) });
         foreach (var volume in state.Volumes.Where(v => v.Nodes.Any(IsGone)).TakeWhile(_ => !tx.IsFull))
             tx.Put(volume with { Nodes = [.. volume.Nodes.Where(n => !IsGone(n))] });
 
@@ -96,6 +96,7 @@ internal static class PortAndSubnetAllocator
         if (tx.State.FindNetwork(network) is not { } known || known.Spec.External)
             return;
         var next = known.Spec.HasOneSubnet ? NodeAddressBlockAllocator.Assign(tx.State, known, nodes.Select(n => n.Id)) : WithRanges(tx.State, known, nodes, strays);
+        next = NodeAddressBlockAllocator.AssignIpv6(tx.State, next, nodes.Select(n => n.Id));
         if (next != known)
             tx.Put(next);
     }

@@ -37,10 +37,9 @@ internal static class ServiceVirtualAddressAllocator
         }
     }
 
-    // Where the engine itself keeps a network internal, its containers cannot send anything beyond its subnet.
     private static List<string> NetworksOf(Snapshot state, Service service) =>
         service.Spec is { Mode: ServiceMode.Replicated or ServiceMode.Global, EndpointMode: null or EndpointMode.Vip } && service.OneOffOf is null
-            ? [.. service.Container.Networks.Select(n => n.Network).Distinct().Where(n => state.FindNetwork(n)?.Spec is { } spec && (spec.SpansNodes || spec is { External: false, Internal: false, IsBridge: true }))]
+            ? [.. service.Container.Networks.Select(n => n.Network).Distinct().Where(n => state.FindNetwork(n) is { Spec.SpansNodes: true })]
             : [];
 
     private static bool IsGiven(Service service, string network, IPNetwork range) =>
@@ -54,7 +53,7 @@ internal static class ServiceVirtualAddressAllocator
         var start = (uint)(StableHash.Of(service.FullName, network, 0) % room);
         for (var i = 0u; i < room; i++)
         {
-            var address = $"{NodeSubnetCalculator.AddressAt(range, 1 + ((start + i) % room))}";
+            var address = $"{range.AddressAt(1 + ((start + i) % room))}";
             if (taken.Add(address))
                 return address;
         }

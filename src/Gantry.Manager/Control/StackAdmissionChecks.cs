@@ -3,6 +3,7 @@ using Gantry.Manager.Allocate;
 using Gantry.Manager.Schedule;
 using Gantry.Manager.State;
 using Gantry.Model.Ingress;
+using Gantry.Model.Networks;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -164,14 +165,18 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         {
             if (state.FindNetwork(network.Name) is { Stack: { } owner, IsRemoved: false } && owner != stack.Name)
                 yield return $"Network '{network.Name}' belongs to stack '{owner}'. Rename it, or mark it as external to share it.";
-            if (network.Subnet is not { } subnet)
-                continue;
+
             // The stack's own networks that are no longer in the file are removed first.
-            var taken = state.Networks.Where(n => n.Name != network.Name && (n.Stack != stack.Name || stack.Networks.Any(other => other.Name == n.Name))).SelectMany(n => n.Subnets.Values).ToList();
-            if (new SubnetPool(state.Settings.AddressPool).Refuse(subnet, taken) is { } refusal)
+            var others = state.Networks.Where(n => n.Name != network.Name && (n.Stack != stack.Name || stack.Networks.Any(other => other.Name == n.Name)));
+            if (network.Subnet is { } subnet && new SubnetPool(state.Settings.AddressPool).Refuse(subnet, [.. others.SelectMany(n => n.Subnets.Values)]) is { } refusal)
                 yield return $"Network '{network.Name}': {refusal}";
+            if (Ipv6Conflict(network, others.Where(n => n.Stack != stack.Name).Select(n => n.Spec).Concat(stack.Networks.TakeWhile(n => n.Name != network.Name))) is { } other)
+                yield return $"Network '{network.Name}': Subnet {network.Ipv6Subnet} overlaps with {other.Ipv6Subnet} of network '{other.Name}'. Choose another one.";
         }
     }
+
+    private static NetworkSpec? Ipv6Conflict(NetworkSpec network, IEnumerable<NetworkSpec> others) =>
+        network.Ipv6Subnet is { } subnet ? others.FirstOrDefault(n => n is { External: false, Ipv6Subnet: { } taken } && NetworkSubnetCalculator.Overlap(subnet, taken)) : null;
 
     private static IEnumerable<string> Volumes(Snapshot state, StackSpec stack)
     {

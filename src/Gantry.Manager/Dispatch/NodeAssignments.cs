@@ -174,6 +174,8 @@ internal sealed record NodeAssignments(
             Problem = network.Problems.GetValueOrDefault(node),
             Parts = shared.Mesh.PartsOf(network.Name),
             Blocks = network.Blocks.GetValueOrDefault(node) ?? [],
+            Ipv6Subnet = network.Spec.SpansNodes ? network.Spec.Ipv6SubnetIn($"{shared.State.Settings.ClusterId}") : null,
+            Ipv6Blocks = network.Ipv6Blocks.GetValueOrDefault(node) ?? [],
             FixedAddresses = shared.FixedAddresses.GetValueOrDefault(network.Name) ?? [],
         };
     }

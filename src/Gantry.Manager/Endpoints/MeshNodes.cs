@@ -1,3 +1,4 @@
+using System.Net;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
@@ -58,6 +59,7 @@ internal sealed class MeshNodes
                    PublicKey = node.Mesh?.PublicKey,
                    Port = node.Mesh?.Port ?? 0,
                    Blocks = blocks.On(node.Id),
+                   Ipv6Blocks = blocks.Ipv6On(node.Id),
                },
         ];
         return before is not null && before.IsEncrypted == isEncrypted && before.Nodes.SequenceEqual(nodes) ? before : new AssignedMesh(isEncrypted, nodes);
@@ -75,12 +77,12 @@ internal sealed class SharedSubnetAddressMap
     private readonly object _networks;
     private readonly object _services;
     private readonly List<object?> _tasks;
-    private readonly Dictionary<NodeId, IReadOnlyList<string>> _nodes;
+    private readonly Dictionary<(NodeId Node, bool IsIpv6), IReadOnlyList<string>> _nodes;
 
     private SharedSubnetAddressMap(Snapshot state, SharedSubnetAddressMap? before)
     {
         (_networks, _services) = (state.Tables.Networks, state.Tables.Services);
-        var networks = state.Networks.Where(n => n.Spec.HasOneSubnet).ToDictionary(n => n.Name, StringComparer.Ordinal);
+        var networks = state.Networks.Where(n => n.Spec.HasOneSubnet || n.Ipv6Blocks.Count > 0).ToDictionary(n => n.Name, StringComparer.Ordinal);
         List<ServiceId> members = networks.Count == 0 ? [] : [.. state.Services.Where(s => s.Container.Networks.Any(n => networks.ContainsKey(n.Network))).Select(s => s.Id)];
         _tasks = [.. members.Select(state.MarkOf)];
         if (before is not null && ReferenceEquals(before._networks, _networks) && ReferenceEquals(before._services, _services) && before._tasks.SequenceEqual(_tasks, ReferenceEqualityComparer.Instance))
@@ -94,32 +96,33 @@ internal sealed class SharedSubnetAddressMap
                     where task.HoldsResources
                     from address in task.Observed.Addresses
                     where networks.ContainsKey(address.Network)
-                    select (Node: task.NodeId ?? default, Address: address)).ToLookup(h => h.Address.Network);
-        _nodes = networks.Values.SelectMany(n => Divide(n, held[n.Name]))
-            .GroupBy(part => part.Node, part => $"{part.Range}")
-            .ToDictionary(node => node.Key, node => ((IReadOnlyList<string>)[.. node.Order(StringComparer.Ordinal)]).Unless(before?.On(node.Key)));
+                    select (Node: task.NodeId ?? default, Address: address))
+            .ToLookup(h => (h.Address.Network, IsIpv6: NetworkSubnetCalculator.IsIpv6(h.Address.Address)), h => (h.Node, IPAddress.Parse(h.Address.Address)));
+        _nodes = networks.Values.Where(n => n.Spec.HasOneSubnet).SelectMany(n => Divide(n.Blocks, [.. held[(n.Name, false)]]))
+            .Concat(networks.Values.SelectMany(n => Divide(n.Ipv6Blocks, [.. held[(n.Name, true)]])))
+            .GroupBy(part => (part.Node, part.Range.BaseAddress.IsIpv6()), part => $"{part.Range}")
+            .ToDictionary(of => of.Key, of => ((IReadOnlyList<string>)[.. of.Order(StringComparer.Ordinal)]).Unless(before?._nodes.GetValueOrDefault(of.Key)));
     }
 
     /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
     public static SharedSubnetAddressMap Of(Snapshot state, SharedSubnetAddressMap? before = null) => new(state, before);
 
     /// <returns>CIDR; no two nodes have the same addresses. The same object as before if unchanged.</returns>
-    public IReadOnlyList<string> On(NodeId node) => _nodes.GetValueOrDefault(node) ?? None;
+    public IReadOnlyList<string> On(NodeId node) => _nodes.GetValueOrDefault((node, false)) ?? None;
+
+    /// <inheritdoc cref="On"/>
+    public IReadOnlyList<string> Ipv6On(NodeId node) => _nodes.GetValueOrDefault((node, true)) ?? None;
 
     public bool IsSameAs(SharedSubnetAddressMap other) => ReferenceEquals(_nodes, other._nodes);
 
-    private static IEnumerable<(NodeId Node, Ipv4Range Range)> Divide(Network network, IEnumerable<(NodeId Node, TaskAddress Address)> held)
+    private static IEnumerable<(NodeId Node, IPNetwork Range)> Divide(IReadOnlyDictionary<NodeId, IReadOnlyList<string>> given, HashSet<(NodeId Node, IPAddress Address)> held)
     {
-        var blocks = network.Blocks.SelectMany(of => of.Value.Select(b => (Node: of.Key, Range: Ipv4Range.Parse(b)))).ToList();
-        var outside = held.Select(h => (h.Node, Address: Ipv4Range.NumberOf(h.Address.Address) ?? 0)).Distinct()
-            .Where(h => !blocks.Exists(b => b.Node == h.Node && b.Range.Contains(h.Address)))
-            .ToLookup(h => h.Address, h => h.Node);
+        var blocks = given.SelectMany(of => of.Value.Select(b => (Node: of.Key, Range: IPNetwork.Parse(b)))).ToList();
+        var outside = held.Where(h => !blocks.Exists(b => b.Node == h.Node && b.Range.Contains(h.Address))).ToLookup(h => h.Address, h => h.Node);
 
         // An address that several nodes have, as each replica of a global service with a fixed one, leads to nobody else's.
-        var unique = outside.Where(a => a.Count() == 1 && !blocks.Exists(b => b.Range.Contains(a.Key) && Holds(b.Node, a.Key)));
-        return blocks.SelectMany(b => b.Range.Without([.. outside.Select(a => a.Key)]).Select(rest => (b.Node, rest)))
-            .Concat(unique.Select(a => (a.Single(), new Ipv4Range(a.Key, 32))));
-
-        bool Holds(NodeId node, uint address) => held.Any(h => h.Node == node && Ipv4Range.NumberOf(h.Address.Address) == address);
+        var unique = outside.Where(a => a.Count() == 1 && !blocks.Exists(b => b.Range.Contains(a.Key) && held.Contains((b.Node, a.Key))));
+        return blocks.SelectMany(b => b.Range.Without(outside.Select(a => a.Key)).Select(rest => (b.Node, rest)))
+            .Concat(unique.Select(a => (a.Single(), NetworkSubnetCalculator.RangeAt(a.Key, hostBits: 0))));
     }
 }

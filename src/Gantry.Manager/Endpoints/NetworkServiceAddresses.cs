@@ -46,8 +46,10 @@ internal sealed class NetworkServiceAddresses
         {
             var (service, names, ports) = members[i];
             var same = byName.GetValueOrDefault(service.FullName);
-            var answer = new ServiceNetworkEndpoints(service.Stack, service.Name, names.Unless(same?.Aliases), AddressesOf(state, service.Id, before).On(network))
+            var addresses = AddressesOf(state, service.Id, before);
+            var answer = new ServiceNetworkEndpoints(service.Stack, service.Name, names.Unless(same?.Aliases), addresses.On(network))
             {
+                Ipv6Replicas = addresses.Ipv6On(network),
                 VirtualAddress = service.VirtualAddresses.GetValueOrDefault(network),
                 Ports = ports.Unless(same?.Ports),
             };
@@ -95,9 +97,9 @@ internal sealed class ServiceTaskAddresses
     private readonly object? _tasks;
     private readonly IReadOnlyDictionary<NodeId, string> _heard;
     private readonly int? _serving;
-    private readonly Dictionary<string, IReadOnlyList<ReplicaAddress>> _networks;
+    private readonly Dictionary<(string Network, bool IsIpv6), IReadOnlyList<ReplicaAddress>> _networks;
 
-    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, string> heard, Dictionary<string, IReadOnlyList<ReplicaAddress>> networks)
+    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, string> heard, Dictionary<(string Network, bool IsIpv6), IReadOnlyList<ReplicaAddress>> networks)
     {
         _tasks = tasks;
         _serving = serving;
@@ -113,28 +115,32 @@ internal sealed class ServiceTaskAddresses
         if (before is not null && ReferenceEquals(before._tasks, tasks) && before._serving == serving && ReferenceEquals(before._heard, heard))
             return before;
 
-        var networks = new Dictionary<string, List<ReplicaAddress>>(StringComparer.Ordinal);
+        var networks = new Dictionary<(string Network, bool IsIpv6), List<ReplicaAddress>>();
         foreach (var task in ServiceTask.Serving(state.TasksOf(service), serving))
         {
             if (task.NodeId is { } node && heard.TryGetValue(node, out var name))
                 Add(networks, task, name);
         }
 
-        return new ServiceTaskAddresses(tasks, serving, heard, networks.ToDictionary(n => n.Key, n => n.Value.Unless(before?.On(n.Key)), StringComparer.Ordinal));
+        return new ServiceTaskAddresses(tasks, serving, heard, networks.ToDictionary(n => n.Key, n => n.Value.Unless(before?._networks.GetValueOrDefault(n.Key))));
     }
 
-    private static void Add(Dictionary<string, List<ReplicaAddress>> networks, ServiceTask task, string node)
+    private static void Add(Dictionary<(string Network, bool IsIpv6), List<ReplicaAddress>> networks, ServiceTask task, string node)
     {
         foreach (var address in task.Observed.Addresses)
         {
-            if (!networks.TryGetValue(address.Network, out var replicas))
-                networks[address.Network] = replicas = [];
+            var key = (address.Network, NetworkSubnetCalculator.IsIpv6(address.Address));
+            if (!networks.TryGetValue(key, out var replicas))
+                networks[key] = replicas = [];
             replicas.Add(ReplicaOf(task, node, address));
         }
     }
 
     /// <summary>Ordered by slot, or by node for a global service.</summary>
-    public IReadOnlyList<ReplicaAddress> On(string network) => _networks.GetValueOrDefault(network) ?? None;
+    public IReadOnlyList<ReplicaAddress> On(string network) => _networks.GetValueOrDefault((network, false)) ?? None;
+
+    /// <returns>Null if they have none.</returns>
+    public IReadOnlyList<ReplicaAddress>? Ipv6On(string network) => _networks.GetValueOrDefault((network, true));
 
     private static ReplicaAddress ReplicaOf(ServiceTask task, string node, TaskAddress address) =>
         new(task.Slot > 0 ? $"{task.Slot}" : node, address.Address);

@@ -1,5 +1,6 @@
 using System.Net;
 using Gantry.Manager.State;
+using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -64,7 +65,7 @@ internal static class ExclusiveResourceHandover
                       let subnet = SubnetOf(before, attachment)
                       where subnet is not null
                       from other in owners.SelectMany(o => o.Container.Networks)
-                      where other.Network != attachment.Network && SubnetOf(after, other) is { } taken && Overlap(subnet.Value, taken)
+                      where other.Network != attachment.Network && SubnetOf(after, other) is { } taken && taken.Overlaps(subnet.Value)
                       select $"subnet {subnet} moves from network {attachment.Network} to {other.Network}";
         return moves.Concat(renamed).Distinct();
     }
@@ -93,7 +94,7 @@ internal static class ExclusiveResourceHandover
         (from old in held.Networks
          let subnet = SubnetOf(state, old)
          where subnet is not null
-         where wanted.Networks.Any(n => n.Network != old.Network && SubnetOf(state, n) is { } other && Overlap(subnet.Value, other))
+         where wanted.Networks.Any(n => n.Network != old.Network && SubnetOf(state, n) is { } other && other.Overlaps(subnet.Value))
          select $"subnet {subnet}").FirstOrDefault();
 
     // The engine chooses a free number for a port without one.
@@ -102,6 +103,4 @@ internal static class ExclusiveResourceHandover
 
     private static IPNetwork? SubnetOf(Snapshot state, NetworkAttachment attachment) =>
         state.FindNetwork(attachment.Network) is { Spec: { External: false, Subnet: { } subnet } } && IPNetwork.TryParse(subnet, out var range) ? range : null;
-
-    private static bool Overlap(IPNetwork one, IPNetwork other) => one.Contains(other.BaseAddress) || other.Contains(one.BaseAddress);
 }

@@ -32,26 +32,6 @@ public readonly record struct Ipv4Range(uint First, int PrefixLength)
         ? range
         : throw new FormatException($"'{cidr}' is not a valid IPv4 network. Use CIDR notation without host bits, for example 10.128.0.0/9.");
 
-    /// <returns>What is left of the range without some addresses, in order.</returns>
-    public IEnumerable<Ipv4Range> Without(IReadOnlyCollection<uint> addresses)
-    {
-        var (first, last) = (First, Last);
-        var inside = addresses.Where(a => a >= first && a <= last).ToList();
-        if (inside.Count == 0)
-            return [this];
-        return PrefixLength == 32
-            ? []
-            : new Ipv4Range(First, PrefixLength + 1).Without(inside).Concat(new Ipv4Range(First | (1u << (31 - PrefixLength)), PrefixLength + 1).Without(inside));
-    }
-
-    public bool Contains(uint address) => address >= First && address <= Last;
-
-    /// <returns>An address as the number that ranges count with; null for anything but IPv4.</returns>
-    public static uint? NumberOf(string? address) =>
-        IPAddress.TryParse(address, out var parsed) && parsed.AddressFamily == AddressFamily.InterNetwork
-            ? BinaryPrimitives.ReadUInt32BigEndian(parsed.GetAddressBytes())
-            : null;
-
     public bool Overlaps(Ipv4Range other) => First <= other.Last && other.First <= Last;
 
     public override string ToString()

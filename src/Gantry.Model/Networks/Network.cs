@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using System.Net;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Networks;
@@ -25,33 +24,9 @@ public sealed record Network(string? Stack, NetworkSpec Spec, IReadOnlyDictionar
     public IReadOnlyDictionary<NodeId, IReadOnlyList<string>> Blocks { get; init => field = value ?? ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty; } =
         ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty;
 
+    /// <summary>The same for the IPv6 subnet, which is always one on all nodes. Written only by Allocate.</summary>
+    public IReadOnlyDictionary<NodeId, IReadOnlyList<string>> Ipv6Blocks { get; init => field = value ?? ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty; } =
+        ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty;
+
     public string Name => Spec.Name;
-}
-
-/// <summary>Rules for the subnet that a network has on a node.</summary>
-public static class NetworkSubnetCalculator
-{
-    /// <param name="written">
-    /// The gateway reported by the engine for a foreign network, or set by the file; null when there is neither.
-    /// </param>
-    public static IPAddress GatewayOf(IPNetwork range, string? written) =>
-        written is null ? GatewayOf(range) : IPAddress.Parse(written);
-
-    /// <param name="one">CIDR, like <paramref name="other"/>.</param>
-    public static bool Overlap(string one, string other)
-    {
-        var (a, b) = (IPNetwork.Parse(one), IPNetwork.Parse(other));
-        return a.Contains(b.BaseAddress) || b.Contains(a.BaseAddress);
-    }
-
-    /// <summary>
-    /// The first address of the range belongs to the bridge: it is the containers' gateway, and the address of the
-    /// cluster's DNS server.
-    /// </summary>
-    public static IPAddress GatewayOf(IPNetwork range)
-    {
-        var bytes = range.BaseAddress.GetAddressBytes();
-        bytes[^1]++;
-        return new IPAddress(bytes);
-    }
 }

@@ -1,4 +1,7 @@
 using System.Collections.ObjectModel;
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
 
 namespace Gantry.Model.Networks;
 
@@ -16,11 +19,8 @@ public sealed record NetworkSpec(string Name, bool External = false)
 
     public bool Attachable { get; init; }
 
-    /// <summary>
-    /// Whether containers on different nodes reach each other on it. The engine keeps what is internal and has IPv6 on its own
-    /// bridge.
-    /// </summary>
-    public bool SpansNodes => !External && IsBridge && !(Internal && EnableIpv6);
+    /// <summary>Whether containers on different nodes reach each other on it.</summary>
+    public bool SpansNodes => !External && IsBridge;
 
     /// <summary>Whether all nodes have the same subnet, the one from the file, and each gives addresses from its own blocks of it.</summary>
     public bool HasOneSubnet => SpansNodes && Subnet is not null;
@@ -31,10 +31,10 @@ public sealed record NetworkSpec(string Name, bool External = false)
     /// <summary>Within <see cref="Subnet"/>.</summary>
     public IpamSpec? Addresses { get; init; }
 
-    /// <summary>Containers also get an IPv6 address. DNS names and published ports remain IPv4.</summary>
+    /// <summary>Containers also get an IPv6 address, and names have AAAA records.</summary>
     public bool EnableIpv6 { get; init; }
 
-    /// <summary>Set by the file. If null with <see cref="EnableIpv6"/>, each node chooses a unique local range. CIDR.</summary>
+    /// <summary>Set by the file. CIDR; null: see <see cref="Ipv6SubnetIn"/>.</summary>
     public string? Ipv6Subnet { get; init; }
 
     /// <summary>Within <see cref="Ipv6Subnet"/>.</summary>
@@ -43,6 +43,16 @@ public sealed record NetworkSpec(string Name, bool External = false)
     public IReadOnlyDictionary<string, string> Options { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
 
     public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>The IPv6 subnet on all nodes: the file's, or a unique local one (RFC 4193) that follows from the names. CIDR.</summary>
+    /// <returns>Null without <see cref="EnableIpv6"/>.</returns>
+    public string? Ipv6SubnetIn(string clusterId)
+    {
+        if (!EnableIpv6 || Ipv6Subnet is not null)
+            return EnableIpv6 ? Ipv6Subnet : null;
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{clusterId}/{Name}"));
+        return $"{new IPAddress([0xfd, .. hash[..7], .. new byte[8]])}/64";
+    }
 }
 
 /// <summary>

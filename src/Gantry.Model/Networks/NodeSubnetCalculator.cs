@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Net;
 
 namespace Gantry.Model.Networks;
@@ -14,10 +13,10 @@ public static class NodeSubnetCalculator
     /// <param name="pool">CIDR, IPv4.</param>
     /// <param name="nodeIndex"><c>Node.Index</c>.</param>
     public static IPNetwork Of(string pool, int nodeIndex) =>
-        new(AddressOf(FirstOf(IPNetwork.Parse(pool)) + ((uint)nodeIndex << (32 - PrefixLength))), PrefixLength);
+        new(IPNetwork.Parse(pool).AddressAt((uint)nodeIndex << (32 - PrefixLength)), PrefixLength);
 
     /// <summary>The address at which a node itself takes part in the mesh.</summary>
-    public static IPAddress OwnAddress(IPNetwork range) => AddressAt(range, (1u << (32 - range.PrefixLength)) - OwnFromEnd);
+    public static IPAddress OwnAddress(IPNetwork range) => range.AddressAt(range.Size() - OwnFromEnd);
 
     /// <summary>
     /// The range of virtual addresses, each of which stands for the replicas of a service: the last part of the pool, which no
@@ -25,16 +24,4 @@ public static class NodeSubnetCalculator
     /// </summary>
     public static IPNetwork? VirtualOf(string pool) =>
         PrefixLength - IPNetwork.Parse(pool).PrefixLength is >= 2 and var bits ? Of(pool, (1 << bits) - 1) : null;
-
-    /// <param name="index">Counts from the range's first address, which is 0.</param>
-    public static IPAddress AddressAt(IPNetwork range, uint index) => AddressOf(FirstOf(range) + index);
-
-    private static uint FirstOf(IPNetwork range) => BinaryPrimitives.ReadUInt32BigEndian(range.BaseAddress.GetAddressBytes());
-
-    private static IPAddress AddressOf(uint number)
-    {
-        Span<byte> bytes = stackalloc byte[4];
-        BinaryPrimitives.WriteUInt32BigEndian(bytes, number);
-        return new IPAddress(bytes);
-    }
 }

@@ -67,9 +67,9 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
         && EngineWarnings.SequenceEqual(other.EngineWarnings);
 }
 
-/// <summary>The address of a task on one network.</summary>
+/// <summary>An address of a task on one network.</summary>
 /// <param name="Network">The network's full name, for example <c>shop_default</c>.</param>
-/// <param name="Address">IPv4 address without prefix length.</param>
+/// <param name="Address">Without prefix length. A task lists its IPv4 addresses before its IPv6 ones.</param>
 public sealed record TaskAddress(string Network, string Address);
 
 /// <summary>The result of the health check: a separate field, not a state.</summary>

@@ -39,6 +39,12 @@ public sealed record AssignedNetwork(
     /// <summary>Where the file's subnet is the same on all nodes: the blocks of it from which this node gives addresses, CIDR.</summary>
     public IReadOnlyList<string> Blocks { get; init => field = value ?? []; } = [];
 
+    /// <summary>The IPv6 subnet, the same on all nodes, CIDR. Null: it has none that spans nodes.</summary>
+    public string? Ipv6Subnet { get; init; }
+
+    /// <summary>The blocks of <see cref="Ipv6Subnet"/> from which this node gives addresses, CIDR.</summary>
+    public IReadOnlyList<string> Ipv6Blocks { get; init => field = value ?? []; } = [];
+
     /// <summary>Addresses that files fix for certain tasks: no other task gets them.</summary>
     public IReadOnlyList<string> FixedAddresses { get; init => field = value ?? []; } = [];
 
@@ -110,6 +116,10 @@ public sealed record ServiceNetworkEndpoints(
     /// <summary>The address that stands for all replicas. Null: the name resolves to theirs.</summary>
     public string? VirtualAddress { get; init; }
 
+    /// <summary>The same replicas by their IPv6 addresses. Null: they have none.</summary>
+    [JsonConverter(typeof(ReplicaAddressesConverter))]
+    public IReadOnlyList<ReplicaAddress>? Ipv6Replicas { get; init; }
+
     /// <summary>The ports on which the containers are known to listen.</summary>
     public IReadOnlyList<ContainerPort> Ports { get; init => field = value ?? []; } = [];
 
@@ -118,7 +128,6 @@ public sealed record ServiceNetworkEndpoints(
 }
 
 /// <param name="Slot">The slot's number, or the node's name for a global service.</param>
-/// <param name="Address">IPv4.</param>
 public sealed record ReplicaAddress(string Slot, string Address);
 
 /// <summary>

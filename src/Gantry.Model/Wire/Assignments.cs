@@ -121,6 +121,9 @@ public sealed record MeshNode(NodeId Id, string Name, string Address, string Ran
     /// <summary>Further addresses of its containers, in subnets that files set for all nodes, CIDR. Two nodes never have the same.</summary>
     public IReadOnlyList<string> Blocks { get; init => field = value ?? []; } = [];
 
+    /// <summary>The same for IPv6. Workers of earlier releases know only <see cref="Blocks"/>.</summary>
+    public IReadOnlyList<string> Ipv6Blocks { get; init => field = value ?? []; } = [];
+
     /// <summary>UDP port on which it receives WireGuard packets.</summary>
     public int Port { get; init; }
 }

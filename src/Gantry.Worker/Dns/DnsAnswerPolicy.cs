@@ -6,6 +6,7 @@ namespace Gantry.Worker.Dns;
 internal static class DnsAnswerPolicy
 {
     private const string ReverseSuffix = ".in-addr.arpa";
+    private const string ReverseIpv6Suffix = ".ip6.arpa";
 
     private static readonly DnsDecision Drop = new DnsDecision.Drop();
     private static readonly DnsDecision Forward = new DnsDecision.Forward();
@@ -41,7 +42,7 @@ internal static class DnsAnswerPolicy
         if (query is { Type: RecordType.Soa or RecordType.Any, Name: NetworkNameIndex.Domain })
             return Zone;
         if (view.Find(query.Name) is { } targets)
-            return OfType(query.Type, targets);
+            return OfName(query, view, targets);
         if (SrvQueryName.Parse(query.Name) is { } service && (view.Find(service.Host) is not null || IsOurs(service.Host)))
             return OfPort(query.Type, service, view.Find(service.Host));
         if (ReverseAddress(query.Name) is { } address && names.Owns(address))
@@ -53,14 +54,13 @@ internal static class DnsAnswerPolicy
     // The query has waited for its client to be listed. Without a reply the client asks again.
     private static DnsDecision OfOutsideName(OutsideAccess access) => access == OutsideAccess.Allowed ? Forward : access == OutsideAccess.Denied ? Refused : Drop;
 
-    private static DnsDecision OfType(ushort type, IReadOnlyList<NameTarget> targets)
+    private static DnsDecision OfName(in DnsQuery query, ClientVisibleNames view, IReadOnlyList<NameTarget> targets) => query.Type switch
     {
-        if (type == RecordType.Srv)
-            return SrvQueryName.AllOf(targets) is { Count: > 0 } records ? new DnsDecision.ServiceRecords(records) : NoData;
-
-        // All our addresses are IPv4.
-        return type is RecordType.A or RecordType.Any && targets.Count > 0 ? new DnsDecision.Addresses(targets) : NoData;
-    }
+        RecordType.Srv when SrvQueryName.AllOf(targets) is { Count: > 0 } records => new DnsDecision.ServiceRecords(records),
+        RecordType.Aaaa when view.FindIpv6(query.Name, targets) is { Count: > 0 } ipv6 => new DnsDecision.Addresses(ipv6),
+        RecordType.A or RecordType.Any when targets.Count > 0 => new DnsDecision.Addresses(targets),
+        _ => NoData,
+    };
 
     // The ports of a service without replicas are unknown, so any may exist.
     private static DnsDecision OfPort(ushort type, in SrvQueryName question, IReadOnlyList<NameTarget>? targets)
@@ -94,7 +94,7 @@ internal static class DnsAnswerPolicy
     private static IPAddress? ReverseAddress(string name)
     {
         if (!name.EndsWith(ReverseSuffix, StringComparison.Ordinal))
-            return null;
+            return ReverseIpv6Address(name);
 
         Span<byte> octets = stackalloc byte[4];
         var at = octets.Length;
@@ -106,6 +106,12 @@ internal static class DnsAnswerPolicy
 
         return at == 0 ? new IPAddress(octets) : null;
     }
+
+    // A label for each hexadecimal digit, the last first (RFC 3596 2.5).
+    private static IPAddress? ReverseIpv6Address(string name) =>
+        name.EndsWith(ReverseIpv6Suffix, StringComparison.Ordinal) && name[..^ReverseIpv6Suffix.Length].Split('.') is { Length: 32 } digits && digits.All(d => d is [var one] && char.IsAsciiHexDigit(one))
+            ? new IPAddress(Convert.FromHexString(string.Concat(digits.Reverse())))
+            : null;
 }
 
 /// <summary>The action for a packet.</summary>

@@ -19,7 +19,12 @@ internal sealed class NameTable
     {
         var names = networks.ToDictionary(n => n.Id, n => new NetworkNameIndex(n));
         foreach (var network in networks)
-            _subnets.Add((network.Subnet, ClientVisibleNames.Of([names[network.Id]], [], network.Stack, network.IsInternal ? OutsideAccess.Unknown : OutsideAccess.Allowed)));
+        {
+            var view = ClientVisibleNames.Of([names[network.Id]], [], network.Stack, network.IsInternal ? OutsideAccess.Unknown : OutsideAccess.Allowed);
+            _subnets.Add((network.Subnet, view));
+            if (network.Ipv6 is { } ipv6)
+                _subnets.Add((ipv6.Subnet, view));
+        }
 
         var closed = networks.Where(n => n.IsInternal).Select(n => n.Id).ToHashSet();
         foreach (var client in clients)
@@ -114,6 +119,9 @@ internal sealed record DnsNetwork(string Id, IPNetwork Subnet, IReadOnlyList<Dns
 
     /// <summary>It gives its containers no way out. All of them are listed as clients, a moment after they have started.</summary>
     public bool IsInternal { get; init; }
+
+    /// <summary>The same network with its IPv6 subnet and addresses; null if it has none.</summary>
+    public DnsNetwork? Ipv6 { get; init; }
 }
 
 /// <summary>Whether a client's questions about other names may leave the node. Questions can carry data out, too.</summary>
@@ -145,7 +153,6 @@ internal sealed record DnsServiceEntry(
 }
 
 /// <summary>One replica's address for a service on one network.</summary>
-/// <param name="Address">IPv4.</param>
 /// <param name="Slot">The part after the dot in <c>web.1</c>: the slot's number, or the node's name for a global service.</param>
 internal sealed record DnsReplicaAddress(string Slot, IPAddress Address);
 
@@ -170,6 +177,8 @@ internal sealed class NetworkNameIndex
 
     public NetworkNameIndex(DnsNetwork network)
     {
+        Ipv6 = network.Ipv6 is { } ipv6 ? new NetworkNameIndex(ipv6) : null;
+
         // Names above others exist, though without an address: "no such name" would deny all below them (RFC 8020).
         Add(_full, Domain, []);
         var isShared = network.Services.DistinctBy(s => s.Stack).Skip(1).Any();
@@ -194,6 +203,9 @@ internal sealed class NetworkNameIndex
         }
     }
 
+    /// <summary>The same names with their IPv6 addresses; null if the network has none.</summary>
+    public NetworkNameIndex? Ipv6 { get; }
+
     public static string[] FullNamesOf(DnsServiceEntry service) => [service.FullName, $"{service.Name}.{service.Stack}", $"{service.Name}.{service.Stack}.{Domain}"];
 
     public IReadOnlyList<NameTarget>? Find(string name, bool onlyFullNames)
@@ -206,7 +218,7 @@ internal sealed class NetworkNameIndex
     /// <summary>Finds a short name among the services of one stack.</summary>
     public IReadOnlyList<NameTarget>? FindIn(string stack, string name) => _shortByStack.GetValueOrDefault(stack)?.GetValueOrDefault(name);
 
-    public string? NameOf(IPAddress address) => _owners.GetValueOrDefault(address);
+    public string? NameOf(IPAddress address) => _owners.GetValueOrDefault(address) ?? Ipv6?.NameOf(address);
 
     private static void AddForms(Dictionary<string, List<NameTarget>> names, string name, List<NameTarget> targets, List<NameTarget> replicas)
     {
@@ -235,6 +247,7 @@ internal sealed class ClientVisibleNames
     private readonly string? _stack;
     private readonly bool _onlyFullNames;
     private readonly Dictionary<string, NameTarget[]>? _own;
+    private ClientVisibleNames? _ipv6;
 
     private ClientVisibleNames(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, bool onlyFullNames, Dictionary<string, NameTarget[]>? own = null)
     {
@@ -253,11 +266,15 @@ internal sealed class ClientVisibleNames
     /// <summary>The names that a container of a stack on these networks sees.</summary>
     /// <param name="own">Names that lead to the container itself if they lead to nothing else.</param>
     public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, OutsideAccess outside, Dictionary<string, NameTarget[]>? own = null) =>
-        new(networks, servers, stack, onlyFullNames: false, own) { Outside = outside };
+        new(networks, servers, stack, onlyFullNames: false, own)
+        {
+            Outside = outside,
+            _ipv6 = networks.Any(n => n.Ipv6 is not null) ? new([.. networks.Select(n => n.Ipv6).OfType<NetworkNameIndex>()], [], stack, onlyFullNames: false) : null,
+        };
 
     /// <summary>
     /// The names that the host sees: full names of every network. Short names are excluded, because they mean a
-    /// different service in every stack.
+    /// different service in every stack. So is IPv6: all nodes have the same address there, and no answer would come back.
     /// </summary>
     public static ClientVisibleNames OfHost(IReadOnlyList<NetworkNameIndex> networks) => new(networks, [], stack: null, onlyFullNames: true);
 
@@ -283,6 +300,11 @@ internal sealed class ClientVisibleNames
 
         return FirstWithAddress(found, _own?.GetValueOrDefault(name));
     }
+
+    /// <param name="targets">What <see cref="Find"/> gave: on a network with IPv6 the name may be that of another service.</param>
+    /// <returns>The IPv6 addresses of the same services.</returns>
+    public IReadOnlyList<NameTarget> FindIpv6(string name, IReadOnlyList<NameTarget> targets) =>
+        _ipv6?.Find(name) is { } found ? [.. found.Where(f => targets.Any(t => t.Service.Name == f.Service.Name && t.Service.Stack == f.Service.Stack))] : [];
 
     // Only the first network with an address answers: mixing networks would return the same replica twice.
     private static IReadOnlyList<NameTarget>? FirstWithAddress(IReadOnlyList<NameTarget>? found, IReadOnlyList<NameTarget>? next) =>

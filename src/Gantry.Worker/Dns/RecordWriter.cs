@@ -22,7 +22,6 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
     private const int TypeAndClassBytes = 4;
     private const int HeadBytes = 12;
     private const int PriorityWeightPortBytes = 6;
-    private const int AddressBytes = 4;
 
     private readonly Span<byte> _room = room;
 
@@ -46,7 +45,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
         for (; Answers < addresses.Count; Answers++)
         {
             var address = addresses[InTurn(Answers, addresses.Count, first)].Address;
-            if (End + HeadBytes + AddressBytes > _room.Length)
+            if (End + HeadBytes + BytesOf(address) > _room.Length)
             {
                 IsTruncated = true;
                 return;
@@ -124,7 +123,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
             var (_, host, address) = services[InTurn(i, services.Count, first)];
             var name = answers + HeadBytes + PriorityWeightPortBytes;
             answers += ServiceBytes(host);
-            if (name > FarthestPointer || End + HeadBytes + AddressBytes > _room.Length)
+            if (name > FarthestPointer || End + HeadBytes + BytesOf(address) > _room.Length)
                 break;
             if (written.Add(host))
                 WriteAddress(address, (ushort)(PointerBits | name));
@@ -135,9 +134,9 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
 
     private void WriteAddress(IPAddress address, ushort owner)
     {
-        WriteHead(RecordType.A, AddressBytes, owner);
-        address.TryWriteBytes(_room[End..], out _);
-        End += AddressBytes;
+        WriteHead(address.IsIpv6() ? RecordType.Aaaa : RecordType.A, BytesOf(address), owner);
+        address.TryWriteBytes(_room[End..], out var written);
+        End += written;
     }
 
     private void WriteName(string name)
@@ -156,6 +155,8 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
         BinaryPrimitives.WriteUInt16BigEndian(head[10..], (ushort)dataBytes);
         End += HeadBytes;
     }
+
+    private static int BytesOf(IPAddress address) => address.IsIpv6() ? 16 : 4;
 
     private static int ServiceBytes(string host) => HeadBytes + PriorityWeightPortBytes + DnsNameEncoder.BytesOf(host);
 

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Net;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
@@ -13,13 +12,14 @@ namespace Gantry.Worker.Docker;
 /// </summary>
 internal sealed class ContainerAddressAllocator(IEngine engine)
 {
-    /// <summary>The last address that was chosen per subnet: the next container gets another one, even before the engine lists the last.</summary>
-    private readonly Dictionary<IPNetwork, UInt128> _last = [];
+    /// <summary>Where the search goes on in each range: the next container gets another address, even before the engine lists the last.</summary>
+    private readonly Dictionary<IPNetwork, UInt128> _next = [];
 
-    /// <returns>The attachment with an address of its own where the network has fixed ones, otherwise unchanged.</returns>
+    /// <returns>The attachment with addresses of its own where the network has fixed ones or blocks, otherwise unchanged.</returns>
+    /// <exception cref="SubnetUnavailableException">All addresses of the node's blocks are in use.</exception>
     public async Task<NetworkAttachment> ChooseAsync(NetworkAttachment attachment, AssignedNetwork network, CancellationToken ct)
     {
-        if ((network.FixedAddresses.Count == 0 && network.Blocks.Count == 0) || network.Spec.External)
+        if (network is { FixedAddresses: [], Blocks: [], Ipv6Subnet: null } or { Spec.External: true })
             return attachment;
         var endpoints = (await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct))
             .Where(c => c.State != "exited")
@@ -27,66 +27,62 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
             .OfType<EndpointSettings>();
         var taken = endpoints.SelectMany(e => new[] { e.IpAddress, e.Ipv6Address, e.Addresses?.Ipv4Address, e.Addresses?.Ipv6Address })
             .Concat(network.FixedAddresses)
-            .Where(a => IPAddress.TryParse(a, out _))
-            .Select(a => NumberOf(IPAddress.Parse(a!)))
-            .ToHashSet();
+            .Select(text => IPAddress.TryParse(text, out var address) ? address : null)
+            .OfType<IPAddress>()
+            .ToList();
         return attachment with
         {
             Ipv4Address = attachment.Ipv4Address ?? NextIpv4(network, taken),
-            Ipv6Address = attachment.Ipv6Address ?? Next(network.Spec.Ipv6Subnet, network.Spec.Ipv6Addresses?.IpRange, network.Spec.Ipv6Addresses, taken),
+            Ipv6Address = attachment.Ipv6Address ?? await NextIpv6Async(network, taken, ct),
         };
     }
 
-    /// <exception cref="SubnetUnavailableException">All addresses of the node's blocks are in use.</exception>
-    private string? NextIpv4(AssignedNetwork network, HashSet<UInt128> taken)
+    private string? NextIpv4(AssignedNetwork network, List<IPAddress> taken)
     {
         var rules = network.Spec.Addresses;
-        return network.Blocks.Count == 0
-            ? Next(network.Subnet, rules?.IpRange, rules, taken)
-            : network.Blocks.Select(b => Next(network.Subnet, b, rules, taken)).FirstOrDefault(a => a is not null)
-                ?? throw SubnetUnavailableException.Full(network.Spec.Name, network.Problem);
+        return network switch
+        {
+            { Subnet: null } or { Blocks: [], FixedAddresses: [] } => null,
+            { Blocks: [] } => Next(network.Subnet, [rules?.IpRange ?? network.Subnet], rules, taken),
+            _ => Next(network.Subnet, network.Blocks, rules, taken) ?? throw SubnetUnavailableException.Full(network.Spec.Name, network.Problem),
+        };
     }
 
-    /// <param name="part">CIDR, null for the whole subnet.</param>
-    /// <returns>Null when the network has no such subnet, or no free address.</returns>
-    private string? Next(string? subnet, string? part, IpamSpec? rules, HashSet<UInt128> taken)
+    private async Task<string?> NextIpv6Async(AssignedNetwork network, List<IPAddress> taken, CancellationToken ct)
     {
-        if (!IPNetwork.TryParse(part ?? subnet, out var range) || !IPNetwork.TryParse(subnet, out var whole))
-            return null;
-        var kept = (rules?.Reserved.Values ?? []).Append(rules?.Gateway).Where(a => a is not null).Select(a => NumberOf(IPAddress.Parse(a!)));
-        var (first, count) = (NumberOf(range.BaseAddress), SizeOf(range));
+        if (network.Ipv6Subnet is not { } subnet)
+            return network is { Spec.Ipv6Subnet: { } own, FixedAddresses.Count: > 0 } ? Next(own, [network.Spec.Ipv6Addresses?.IpRange ?? own], network.Spec.Ipv6Addresses, taken) : null;
 
-        // The first address is the network, the second the gateway unless the file names another, the last the broadcast.
-        var edges = new[] { NumberOf(whole.BaseAddress), NumberOf(whole.BaseAddress) + 1, NumberOf(whole.BaseAddress) + SizeOf(whole) - 1 };
-        var unusable = kept.Concat(edges).Concat(taken).ToHashSet();
-        lock (_last)
+        // A network keeps the subnet that it was created with, whatever its file says later.
+        var made = await engine.Networks.InspectAsync(network.Spec.Name, ct);
+        if (made.Addressing?.Config?.Any(pool => IPNetwork.TryParse(pool.Subnet, out var range) && range == IPNetwork.Parse(subnet)) != true)
+            return null;
+        return Next(subnet, network.Ipv6Blocks, network.Spec.Ipv6Addresses, taken) ?? throw SubnetUnavailableException.Ipv6Full(network.Spec.Name, subnet);
+    }
+
+    /// <param name="parts">Of the subnet, CIDR.</param>
+    /// <returns>Null when they have no free address.</returns>
+    private string? Next(string subnet, IReadOnlyList<string> parts, IpamSpec? rules, List<IPAddress> taken)
+    {
+        HashSet<IPAddress> unusable = [.. taken, .. NetworkSubnetCalculator.ReservedIn(IPNetwork.Parse(subnet), rules)];
+        return parts.Select(part => Next(IPNetwork.Parse(part), unusable)).FirstOrDefault(address => address is not null)?.ToString();
+    }
+
+    private IPAddress? Next(IPNetwork range, HashSet<IPAddress> unusable)
+    {
+        lock (_next)
         {
-            var start = _last.TryGetValue(range, out var last) ? last - first + 1 : 0;
-            for (UInt128 step = 0; step < count && step <= (UInt128)unusable.Count; step++)
+            var start = _next.GetValueOrDefault(range);
+            for (UInt128 step = 0; step < range.Size() && step <= (UInt128)unusable.Count; step++)
             {
-                var address = first + ((start + step) % count);
-                if (unusable.Contains(address))
+                var index = (start + step) % range.Size();
+                if (unusable.Contains(range.AddressAt(index)))
                     continue;
-                _last[range] = address;
-                return AddressOf(address, range.BaseAddress.AddressFamily).ToString();
+                _next[range] = index + 1;
+                return range.AddressAt(index);
             }
         }
 
         return null;
-    }
-
-    private static UInt128 SizeOf(IPNetwork range) => UInt128.One << Math.Min(127, (range.BaseAddress.GetAddressBytes().Length * 8) - range.PrefixLength);
-
-    private static UInt128 NumberOf(IPAddress address)
-    {
-        var bytes = address.GetAddressBytes();
-        return bytes.Length == 4 ? BinaryPrimitives.ReadUInt32BigEndian(bytes) : BinaryPrimitives.ReadUInt128BigEndian(bytes);
-    }
-
-    private static IPAddress AddressOf(UInt128 number, System.Net.Sockets.AddressFamily family)
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        BinaryPrimitives.WriteUInt128BigEndian(bytes, number);
-        return new IPAddress(family == System.Net.Sockets.AddressFamily.InterNetwork ? bytes[12..] : bytes);
     }
 }

@@ -288,8 +288,13 @@ internal sealed class NodeNetworkProvisioner(
             throw _refusals.Refuse(assigned, subnet, cause: null);
         try
         {
-            await engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(assigned.Spec, assigned.Stack, clusterId, subnet, assigned.Blocks is [var block, ..] ? block : null, await TrustedAsync(ct)), ct);
+            // The engine finishes the call even if its task is replaced meanwhile, and the next task must find the network.
+            await engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(assigned, clusterId, subnet, await TrustedAsync(ct)), CancellationToken.None);
             _refusals.Accept(assigned);
+        }
+        catch (EngineException exists) when (exists.IsConflict && exists.Reason.Contains("network with name", StringComparison.Ordinal))
+        {
+            throw SubnetUnavailableException.JustCreated(assigned.Spec.Name, exists);
         }
         catch (EngineException overlap) when (overlap.Reason.Contains("overlap", StringComparison.Ordinal) && assigned.Spec.Subnet is null)
         {

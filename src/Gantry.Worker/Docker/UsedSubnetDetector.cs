@@ -131,6 +131,13 @@ internal sealed class SubnetUnavailableException : Exception
     public static SubnetUnavailableException Full(string network, string? problem) =>
         new(problem ?? $"Network '{network}' has no free IP addresses on this node; waiting for the manager to assign more.", cause: null);
 
+    public static SubnetUnavailableException Ipv6Full(string network, string subnet) =>
+        new($"Network '{network}' has no free IPv6 addresses on this node. If this lasts, subnet {subnet} is full: stop tasks that use the network, or give it a larger subnet.", cause: null);
+
+    /// <summary>The engine has finished a call of a worker that is gone.</summary>
+    public static SubnetUnavailableException JustCreated(string network, Exception cause) =>
+        new($"Network '{network}' was created at the same time by an earlier request; trying again.", cause);
+
     /// <summary>A network that is being removed still has the range.</summary>
     public static SubnetUnavailableException StillUsed(string network, string subnet, string by, Exception cause) =>
         new($"Network '{network}' is waiting for network '{by}' to be removed, because both use the subnet {subnet}.", cause);

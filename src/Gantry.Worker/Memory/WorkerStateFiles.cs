@@ -58,11 +58,11 @@ internal sealed record StoredServiceDiscoveryState(
     {
         foreach (var network in Networks)
         {
-            if (network.Subnet is { } subnet && !IPNetwork.TryParse(subnet, out _))
+            if (new[] { network.Subnet, network.Ipv6Subnet }.FirstOrDefault(s => s is not null && !IPNetwork.TryParse(s, out _)) is { } subnet)
                 throw new FormatException($"'{subnet}' is not a valid subnet of network {network.Spec.Name}.");
             if (network.Gateway is { } gateway)
                 Address(gateway);
-            foreach (var replica in (network.Services ?? []).SelectMany(s => s.Replicas))
+            foreach (var replica in (network.Services ?? []).SelectMany(s => s.Replicas.Concat(s.Ipv6Replicas ?? [])))
                 Address(replica.Address);
         }
 

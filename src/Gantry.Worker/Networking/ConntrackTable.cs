@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Gantry.Model.Networks;
 using Gantry.Model.Tasks;
 using Gantry.Worker.Networking.Mesh;
 
@@ -136,6 +137,9 @@ internal sealed record NetworkFlow(PortProtocol Protocol, IPEndPoint Destination
     /// <param name="isLocal">Whether an address belongs to this host.</param>
     public bool IsStale(DesiredNftablesRuleset routes, Func<IPAddress, bool> isLocal)
     {
+        // Those are in another table.
+        if (Destination.Address.IsIpv6())
+            return false;
         var route = routes.Routes.Where(r => r.Protocol == PortProtocol.Udp && r.Port == Destination.Port)
             .OrderBy(r => r.HostIp is null)
             .FirstOrDefault(r => r.HostIp is null || r.HostIp.Equals(Destination.Address));
@@ -177,7 +181,9 @@ internal static class ConntrackMessageCodec
 
     // nfgenmsg: family, version, resource.
     private const int FamilyBytes = 4;
+    private const byte AnyFamily = 0;
     private const byte Ipv4 = 2;
+    private const byte Ipv6 = 10;
 
     private const ushort TupleOriginal = 1;
     private const ushort TupleReply = 2;
@@ -190,7 +196,7 @@ internal static class ConntrackMessageCodec
     private const byte TimeWait = 7;
     private const byte Close = 8;
 
-    public static byte[] DumpAll() => Message(Get, Request | Dump, []);
+    public static byte[] DumpAll() => Message(Get, Request | Dump, AnyFamily, []);
 
     public static byte[] Forget(NetworkFlow flow)
     {
@@ -198,13 +204,13 @@ internal static class ConntrackMessageCodec
         MemoryMarshal.Write(attribute, (ushort)attribute.Length);
         MemoryMarshal.Write(attribute.AsSpan(2), (ushort)(TupleReply | Nested));
         flow.Reply.CopyTo(attribute, 4);
-        return Message(Delete, Request | Acknowledge, attribute);
+        return Message(Delete, Request | Acknowledge, flow.Destination.Address.IsIpv6() ? Ipv6 : Ipv4, attribute);
     }
 
-    /// <returns>Null if the entry is not TCP or UDP over IPv4.</returns>
+    /// <returns>Null if the entry is not TCP or UDP over IP.</returns>
     public static NetworkFlow? ReadFlow(ReadOnlySpan<byte> message)
     {
-        if (message.Length < HeaderBytes + FamilyBytes || message[HeaderBytes] != Ipv4)
+        if (message.Length < HeaderBytes + FamilyBytes || message[HeaderBytes] is not (Ipv4 or Ipv6))
             return null;
 
         var attributes = message[(HeaderBytes + FamilyBytes)..];
@@ -216,10 +222,11 @@ internal static class ConntrackMessageCodec
         var state = Find(Find(Find(attributes, 4), 1), 1);
         if (ProtocolOf(original) is not { } protocol || ProtocolOf(reply) != protocol)
             return null;
+        var isIpv6 = message[HeaderBytes] == Ipv6;
         return new NetworkFlow(
             protocol,
-            End(original, addressAttribute: 2, portAttribute: 3),
-            End(reply, addressAttribute: 1, portAttribute: 2),
+            End(original, addressAttribute: isIpv6 ? (ushort)4 : (ushort)2, portAttribute: 3),
+            End(reply, addressAttribute: isIpv6 ? (ushort)3 : (ushort)1, portAttribute: 2),
             mark.Length >= 4 ? BinaryPrimitives.ReadUInt32BigEndian(mark) : 0,
             reply.ToArray())
         {
@@ -236,7 +243,7 @@ internal static class ConntrackMessageCodec
         _ => null,
     };
 
-    // CTA_TUPLE_IP is 1, with source 1 and destination 2; CTA_TUPLE_PROTO is 2, with source port 2, destination port 3.
+    // CTA_TUPLE_IP is 1, with source 1 and destination 2, in IPv6 3 and 4; CTA_TUPLE_PROTO is 2, with source port 2, destination port 3.
     private static IPEndPoint End(ReadOnlySpan<byte> tuple, ushort addressAttribute, ushort portAttribute) => new(
         new IPAddress(Find(Find(tuple, 1), addressAttribute)),
         BinaryPrimitives.ReadUInt16BigEndian(Find(Find(tuple, 2), portAttribute)));
@@ -257,13 +264,13 @@ internal static class ConntrackMessageCodec
         return [];
     }
 
-    private static byte[] Message(ushort type, ushort flags, ReadOnlySpan<byte> attributes)
+    private static byte[] Message(ushort type, ushort flags, byte family, ReadOnlySpan<byte> attributes)
     {
         var message = new byte[HeaderBytes + FamilyBytes + attributes.Length];
         MemoryMarshal.Write(message, (uint)message.Length);
         MemoryMarshal.Write(message.AsSpan(4), type);
         MemoryMarshal.Write(message.AsSpan(6), flags);
-        message[HeaderBytes] = Ipv4;
+        message[HeaderBytes] = family;
         attributes.CopyTo(message.AsSpan(HeaderBytes + FamilyBytes));
         return message;
     }

@@ -8,9 +8,9 @@ namespace Gantry.Worker.Networking;
 /// accepted in DOCKER-USER, the chain that the engine reserves for others and does not flush.
 /// </summary>
 /// <param name="comment">Distinguishes our rule from all others.</param>
-internal sealed partial class IptablesForwardRule(string comment)
+/// <param name="tool"><c>iptables</c> or <c>ip6tables</c>.</param>
+internal sealed partial class IptablesForwardRule(string comment, string tool = "iptables")
 {
-    private const string Tool = "iptables";
     private const string EngineChain = "DOCKER-USER";
     private const string ForwardChain = "FORWARD";
 
@@ -111,23 +111,23 @@ internal sealed partial class IptablesForwardRule(string comment)
     [GeneratedRegex("\"[^\"]*\"|[^ ]+")]
     private static partial Regex Word();
 
-    private static async Task<(string Chain, IReadOnlyList<string> Rules)?> TryListAsync(
+    private async Task<(string Chain, IReadOnlyList<string> Rules)?> TryListAsync(
         string chain, CancellationToken ct)
     {
-        var run = await SystemCommandResult.TryRunAsync(Tool, ["-w", "5", "-S", chain], "", ct);
+        var run = await SystemCommandResult.TryRunAsync(tool, ["-w", "5", "-S", chain], "", ct);
         if (run is not { IsOk: true })
             return null;
         var rules = run.Output.Split('\n').Where(line => line.StartsWith("-A ", StringComparison.Ordinal));
         return (chain, [.. rules.Select(rule => rule.TrimEnd())]);
     }
 
-    private static async Task RunAsync(IReadOnlyList<string> arguments, CancellationToken ct)
+    private async Task RunAsync(IReadOnlyList<string> arguments, CancellationToken ct)
     {
-        var run = await SystemCommandResult.TryRunAsync(Tool, ["-w", "5", .. arguments], "", ct);
+        var run = await SystemCommandResult.TryRunAsync(tool, ["-w", "5", .. arguments], "", ct);
         if (run is not { IsOk: true })
         {
             throw new NetworkingException(
-                $"'{Tool} {string.Join(' ', arguments)}' failed: {run?.Errors.Trim() ?? "it is not installed"}. "
+                $"'{tool} {string.Join(' ', arguments)}' failed: {run?.Errors.Trim() ?? "it is not installed"}. "
                 + "Published ports do not work until this is fixed.");
         }
     }

@@ -5,7 +5,7 @@ using System.Numerics;
 
 namespace Gantry.Worker.Networking;
 
-/// <summary>Finds the host's interfaces with container subnets, and applies the two kernel settings that we need on them.</summary>
+/// <summary>Finds the host's interfaces with container subnets, and applies the kernel settings that we need on them.</summary>
 internal static class LocalBridges
 {
     private const string Settings = "/proc/sys/net/ipv4/conf";
@@ -44,6 +44,17 @@ internal static class LocalBridges
         const string Consequence = "Without this setting, containers cannot reach containers of the same network on other nodes.";
         await SetAsync(Path.Combine(Neighbours, bridge, "proxy_delay"), on: false, Consequence, ct);
         await SetAsync(Path.Combine(Settings, bridge, "proxy_arp"), on: true, Consequence, ct);
+    }
+
+    /// <summary>The same for IPv6, where the host answers only for addresses that it has an entry for.</summary>
+    public static async Task AnswerForOthersOverIpv6Async(string bridge, CancellationToken ct)
+    {
+        const string Consequence = "Without this setting, containers cannot reach services over IPv6.";
+        await SetAsync($"/proc/sys/net/ipv6/neigh/{bridge}/proxy_delay", on: false, Consequence, ct);
+        await SetAsync($"/proc/sys/net/ipv6/conf/{bridge}/proxy_ndp", on: true, Consequence, ct);
+
+        // Containers check an address that they know with a packet to the address itself. Older kernels look only here for those.
+        await SetAsync("/proc/sys/net/ipv6/conf/all/proxy_ndp", on: true, Consequence, ct);
     }
 
     /// <returns>Folders of the bridge's ports, one for each container on it; none if the bridge no longer exists.</returns>

@@ -31,6 +31,17 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
         return call;
     }
 
+    /// <param name="table">Family and name, for example <c>ip filter</c>.</param>
+    /// <returns>The table as JSON; null if it does not exist.</returns>
+    public static async Task<string?> ListAsync(string table, CancellationToken ct) => await RunAsync($"list table {table}", ct) is { IsOk: true } run ? run.Output : null;
+
+    /// <exception cref="NetworkingException">The kernel rejected the commands.</exception>
+    public static async Task ChangeAsync(string commands, CancellationToken ct)
+    {
+        if (await RunAsync(commands, ct) is { IsOk: false } run)
+            throw new NetworkingException($"The kernel rejected the firewall rules: {run.Errors.Trim()}");
+    }
+
     private static BlockingCollection<Task<NftablesCommandResult>> Begin()
     {
         var calls = new BlockingCollection<Task<NftablesCommandResult>>();

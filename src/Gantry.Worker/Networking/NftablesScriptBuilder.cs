@@ -25,7 +25,8 @@ internal static class NftablesScriptBuilder
     /// <summary>Fewer ports keep a rule each, and with it their own turn among the replicas.</summary>
     private const int ShortestRange = 16;
 
-    private static readonly string SetMark = $"ct mark set ct mark or {Hex(Mark)}";
+    public static readonly string SetMark = $"ct mark set ct mark or {Hex(Mark)}";
+    public static readonly string SetVirtualMark = $"ct mark set ct mark or {Hex(Mark | ServiceVirtualAddresses.Mark)}";
 
     /// <param name="bridges">Names of the interfaces with the container subnets.</param>
     /// <exception cref="ArgumentException">A route is impossible for any kernel; the message says which.</exception>
@@ -44,7 +45,7 @@ internal static class NftablesScriptBuilder
         WritePorts(script, routes);
         WriteClosed(script, wanted.Closed);
         if (wanted.Virtual.All.Count > 0)
-            wanted.Virtual.Write(script, $"ct mark set ct mark or {Hex(Mark | ServiceVirtualAddresses.Mark)}");
+            wanted.Virtual.Write(script, SetVirtualMark);
         wanted.Mesh?.Write(script, SetMark);
         WriteHooks(script, wanted);
         WriteRefusals(script, routes.Where(range => range.First.Backends.Count == 0));
@@ -251,6 +252,8 @@ internal sealed record DesiredNftablesRuleset(IReadOnlyList<PortRoute> Routes, I
 
     /// <summary>Null when there are no other nodes, or none can be reached.</summary>
     public MeshFirewallRules? Mesh { get; init; }
+
+    public DesiredIpv6Networks Ipv6 { get; init; } = new([], null);
 
     public bool IsEmpty => Routes.Count == 0 && ContainerSubnets.Count == 0;
 

@@ -7,13 +7,14 @@ namespace Gantry.Worker.Networking;
 
 /// <summary>
 /// Reconciles the kernel's published ports with a full set of routes. Idempotent; the rules outlive the process. Uses
-/// one own table <c>ip gantry_…</c>, one rule in DOCKER-USER, and two settings of the container bridges. Not for
-/// concurrent use.
+/// one own table <c>ip gantry_…</c>, one rule in DOCKER-USER, and two settings of the container bridges; for IPv6,
+/// <see cref="Ipv6NetworkReconciler"/>. Not for concurrent use.
 /// </summary>
 internal sealed partial class PortRouteReconciler
 {
     private readonly string _table;
     private readonly IptablesForwardRule _forward;
+    private readonly Ipv6NetworkReconciler _ipv6;
     private readonly ILogger<PortRouteReconciler> _log;
 
     // Our last script, and the kernel's listing right after it was applied. Later listings are compared with that one
@@ -41,6 +42,7 @@ internal sealed partial class PortRouteReconciler
             throw new ArgumentException($"Invalid nftables table suffix '{suffix}': use 1 to 20 characters of a-z, 0-9 and _.", nameof(suffix));
         _table = $"gantry_{suffix}";
         _forward = new IptablesForwardRule(_table);
+        _ipv6 = new Ipv6NetworkReconciler(_table);
         _log = log;
     }
 
@@ -48,10 +50,14 @@ internal sealed partial class PortRouteReconciler
     /// <exception cref="NetworkingException">A tool is missing or the kernel rejected the rules; the message says which
     /// and what to do.</exception>
     /// <exception cref="ArgumentException">An invalid route: not IPv4, or a duplicate port. Nothing was changed.</exception>
-    public Task<PortRouteApplyResult> ApplyAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
+    public async Task<PortRouteApplyResult> ApplyAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
         var (wanted, bridges) = Made(assigned);
-        return CompareAsync(wanted, bridges, ct);
+        var result = await CompareAsync(wanted, bridges, ct);
+        if (!await _ipv6.ApplyAsync(wanted.Ipv6, isCompared: true, ct))
+            return result;
+        LogRepaired(_table);
+        return PortRouteApplyResult.Repaired;
     }
 
     /// <summary>
@@ -63,12 +69,12 @@ internal sealed partial class PortRouteReconciler
     public async Task FollowAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
         var (wanted, bridges) = Made(assigned);
-        if (wanted.IsEmpty || _script is null)
-        {
-            await CompareAsync(wanted, bridges, ct);
-            return;
-        }
+        await (wanted.IsEmpty || _script is null ? CompareAsync(wanted, bridges, ct) : ChangeAsync(wanted, bridges, ct));
+        await _ipv6.ApplyAsync(wanted.Ipv6, isCompared: false, ct);
+    }
 
+    private async Task ChangeAsync(DesiredNftablesRuleset wanted, IReadOnlyList<string> bridges, CancellationToken ct)
+    {
         var script = NftablesScriptBuilder.Write(_table, wanted, bridges);
         if (script != _script)
         {
@@ -101,10 +107,11 @@ internal sealed partial class PortRouteReconciler
             }
 
             // Adds the table before deleting it, because another process may have removed it since it was listed.
-            await ChangeAsync($"add table ip {_table}\ndelete table ip {_table}\n", ct);
+            await NftablesCommandResult.ChangeAsync($"add table ip {_table}\ndelete table ip {_table}\n", ct);
         }
 
         await _forward.RemoveAsync(ct);
+        await _ipv6.RemoveAsync(ct);
         (_script, _listing) = (null, null);
     }
 
@@ -174,7 +181,7 @@ internal sealed partial class PortRouteReconciler
         foreach (var bridge in guarded.Except(bridges))
             await LocalBridges.SetRouteLocalnetAsync(bridge, on: false, ct);
 
-        await ChangeAsync(script, ct);
+        await NftablesCommandResult.ChangeAsync(script, ct);
         (_script, _bridges) = (script, bridges);
     }
 
@@ -231,14 +238,7 @@ internal sealed partial class PortRouteReconciler
     /// <summary>Lists the kernel's table as JSON.</summary>
     /// <returns>Null if it does not exist.</returns>
     /// <exception cref="NetworkingException">nftables is not installed.</exception>
-    public async Task<string?> ListAsync(CancellationToken ct) =>
-        await NftablesCommandResult.RunAsync($"list table ip {_table}", ct) is { IsOk: true } run ? run.Output : null;
-
-    private static async Task ChangeAsync(string script, CancellationToken ct)
-    {
-        if (await NftablesCommandResult.RunAsync(script, ct) is { IsOk: false } run)
-            throw new NetworkingException($"The kernel rejected the firewall rules: {run.Errors.Trim()}");
-    }
+    public Task<string?> ListAsync(CancellationToken ct) => NftablesCommandResult.ListAsync($"ip {_table}", ct);
 
     [GeneratedRegex("^[a-z0-9_]{1,20}$")]
     private static partial Regex Suffix();

@@ -41,28 +41,11 @@ internal sealed record ServiceDiscoveryState(
     private static DnsNetwork NamesOf(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
     {
         var reachable = ReachableReplicaAddresses.On(network, clients, mesh);
-        return new DnsNetwork(
-            network.Spec.Name,
-            reachable.Subnet,
-            [
-                .. (network.Services ?? []).Select(s => new DnsServiceEntry(
-                    s.Stack,
-                    s.Service,
-                    s.Aliases,
-                    [
-                        .. from replica in s.Replicas
-                           let address = IPAddress.Parse(replica.Address)
-                           where reachable.Contains(address)
-                           select new DnsReplicaAddress(replica.Slot, address),
-                    ])
-                {
-                    VirtualAddress = s.VirtualAddress is { } text ? IPAddress.Parse(text) : null,
-                    Ports = s.Ports,
-                }),
-            ])
+        return new DnsNetwork(network.Spec.Name, reachable.Subnet, [.. (network.Services ?? []).Select(reachable.EntryOf)])
         {
             Stack = network.Spec.External ? null : network.Stack,
             IsInternal = network.Spec is { Internal: true, External: false },
+            Ipv6 = ReachableReplicaAddresses.OnIpv6(network, clients, mesh) is { } ipv6 ? new DnsNetwork(network.Spec.Name, ipv6.Subnet, [.. (network.Services ?? []).Select(ipv6.EntryOf)]) : null,
         };
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Gantry.Model.Networks;
 using Gantry.Model.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking.Mesh;
@@ -22,12 +23,11 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
             var reachable = ReachableReplicaAddresses.On(network, clients, mesh);
 
             // A container on several networks sends from its address on the first of them.
-            var strangers = clients.Where(c => c.Networks.Contains(network.Spec.Name)).SelectMany(c => c.Addresses).Where(a => !reachable.Subnet.Contains(a)).ToList();
-            foreach (var service in (network.Services ?? []).Where(s => s.VirtualAddress is not null))
+            var strangers = clients.Where(c => c.Networks.Contains(network.Spec.Name)).SelectMany(c => c.Addresses).Where(a => !a.IsIpv6() && !reachable.Subnet.Contains(a)).ToList();
+            foreach (var service in reachable.VirtualAddressesOn(network))
             {
-                var address = IPAddress.Parse(service.VirtualAddress ?? "");
-                all.Add(new ServiceVirtualAddress(address, [.. service.Replicas.Select(r => IPAddress.Parse(r.Address)).Where(reachable.Contains)]));
-                callers.AddRange(strangers.Select(a => $"{a}").Prepend($"{reachable.Subnet}").Select(from => (from, address)));
+                all.Add(service);
+                callers.AddRange(strangers.Select(a => $"{a}").Prepend($"{reachable.Subnet}").Select(from => (from, service.Address)));
             }
         }
 
@@ -40,7 +40,7 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
         {
             script.Append($"  chain {ChainOf(service)} {{\n");
             if (service.Backends.Count > 0)
-                script.Append($"    {mark} dnat to numgen inc mod {service.Backends.Count} map {{ {string.Join(", ", service.Backends.Select((b, i) => $"{i} : {b}"))} }}\n");
+                script.Append($"    {mark} {service.Translation}\n");
             script.Append("  }\n");
         }
 
@@ -72,9 +72,13 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
 
 /// <param name="Address">Unique in the cluster.</param>
 /// <param name="Backends">Replicas in service that this node can reach.</param>
-internal sealed record ServiceVirtualAddress(IPAddress Address, IReadOnlyList<IPAddress> Backends);
+internal sealed record ServiceVirtualAddress(IPAddress Address, IReadOnlyList<IPAddress> Backends)
+{
+    /// <summary>The nftables statement that leads to each backend in turn. There must be one.</summary>
+    public string Translation => $"dnat to numgen inc mod {Backends.Count} map {{ {string.Join(", ", Backends.Select((b, i) => $"{i} : {b}"))} }}";
+}
 
-/// <summary>The replicas' addresses on a network to which a packet of this node gets.</summary>
+/// <summary>The replicas' addresses on a network, in one IP version, to which a packet of this node gets.</summary>
 internal sealed record ReachableReplicaAddresses(IPNetwork Subnet, bool IsBridge, IReadOnlySet<IPAddress>? Local, AppliedMeshConfig? Mesh)
 {
     public static ReachableReplicaAddresses On(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
@@ -85,5 +89,24 @@ internal sealed record ReachableReplicaAddresses(IPNetwork Subnet, bool IsBridge
         return new ReachableReplicaAddresses(IPNetwork.Parse(network.Subnet ?? ""), isBridge, local, mesh);
     }
 
-    public bool Contains(IPAddress address) => !IsBridge || (Local?.Contains(address) ?? Subnet.Contains(address)) || Mesh?.Reaches(address) == true;
+    /// <returns>Null if the network has no IPv6 subnet.</returns>
+    public static ReachableReplicaAddresses? OnIpv6(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh) =>
+        network.Ipv6Subnet is { } subnet ? new ReachableReplicaAddresses(IPNetwork.Parse(subnet), IsBridge: true, clients.SelectMany(c => c.Addresses).ToHashSet(), mesh) : null;
+
+    public DnsServiceEntry EntryOf(ServiceNetworkEndpoints service) =>
+        new(service.Stack, service.Service, service.Aliases, [.. ReplicasOf(service)]) { VirtualAddress = VirtualAddressOf(service), Ports = service.Ports };
+
+    public IEnumerable<ServiceVirtualAddress> VirtualAddressesOn(AssignedNetwork network) =>
+        from service in network.Services ?? []
+        let address = VirtualAddressOf(service)
+        where address is not null
+        select new ServiceVirtualAddress(address, [.. ReplicasOf(service).Select(r => r.Address)]);
+
+    private IPAddress? VirtualAddressOf(ServiceNetworkEndpoints service) =>
+        !IPAddress.TryParse(service.VirtualAddress, out var ipv4) ? null : Subnet.BaseAddress.IsIpv6() ? NetworkSubnetCalculator.VirtualAddressIn(Subnet, ipv4) : ipv4;
+
+    private IEnumerable<DnsReplicaAddress> ReplicasOf(ServiceNetworkEndpoints service) =>
+        (Subnet.BaseAddress.IsIpv6() ? service.Ipv6Replicas ?? [] : service.Replicas).Select(r => new DnsReplicaAddress(r.Slot, IPAddress.Parse(r.Address))).Where(r => Contains(r.Address));
+
+    private bool Contains(IPAddress address) => !IsBridge || (Local?.Contains(address) ?? Subnet.Contains(address)) || Mesh?.Reaches(address) == true;
 }

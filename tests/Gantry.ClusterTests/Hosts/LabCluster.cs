@@ -95,11 +95,14 @@ internal sealed class LabCluster : IAsyncDisposable
         return string.Join('\n', story);
     }
 
+    /// <summary>Runs a command as an administrator of the cluster.</summary>
+    public Task<CommandOutcome> GantryAsync(CancellationToken ct, params string[] args) =>
+        new GantryCommand(_home.FullName).RunAsync(ct, ["--host", $"unix://{Server.SocketPath}", .. args]);
+
     /// <summary>A new token that lets machines join.</summary>
     public async Task<string> TokenAsync(int uses, CancellationToken ct)
     {
-        var created = await new GantryCommand(_home.FullName)
-            .RunAsync(ct, "--host", $"unix://{Server.SocketPath}", "node", "token", "create", "-q", "--uses", uses.ToString(CultureInfo.InvariantCulture));
+        var created = await GantryAsync(ct, "node", "token", "create", "-q", "--uses", uses.ToString(CultureInfo.InvariantCulture));
         return created.Expect(0).Output.Trim();
     }
 

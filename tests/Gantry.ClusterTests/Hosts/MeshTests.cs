@@ -79,7 +79,7 @@ public sealed class MeshTests
         // What others change is put right again.
         await machines[1].Network.RunAsync(Ct, "sh", "-c", "nft delete table ip $(nft list tables | grep -o 'gantry_.*')");
         await Eventually.HoldsAsync(
-            async ct => (await GantryAsync(ct, "network", "check")).ExitCode == 0 && (await GantryAsync(ct, "events")).Output.Contains("node.rules_repaired", StringComparison.Ordinal),
+            async ct => (await cluster.GantryAsync(ct, "network", "check")).ExitCode == 0 && (await cluster.GantryAsync(ct, "events")).Output.Contains("node.rules_repaired", StringComparison.Ordinal),
             Eventually.Patience,
             () => cluster.StoryAsync("the packet rules are repaired"),
             Ct);
@@ -114,9 +114,6 @@ public sealed class MeshTests
                 Assert.Equal(all, await AnswersAsync(() => AskAsync(machine, $"http://[::1]:{port}/")));
             }
         }
-
-        Task<CommandOutcome> GantryAsync(CancellationToken ct, params string[] args) =>
-            new GantryCommand(Path.GetTempPath()).RunAsync(ct, ["--host", $"unix://{cluster.Server.SocketPath}", .. args]);
 
         // Each in turn, but the turn begins anew when a node renews its rules.
         async Task<HashSet<string>> AnswersAsync(Func<Task<string>> ask)

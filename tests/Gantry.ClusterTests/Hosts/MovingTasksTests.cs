@@ -74,7 +74,7 @@ public sealed class MovingTasksTests
         Assert.DoesNotContain(lost.Split('\n', StringSplitOptions.RemoveEmptyEntries), l => double.Parse(l.Split(' ')[0], CultureInfo.InvariantCulture) > since + Noticed);
 
         async Task GantryAsync(params string[] args) =>
-            (await new GantryCommand(Path.GetTempPath()).RunAsync(Ct, ["--host", $"unix://{cluster.Server.SocketPath}", .. args])).Expect(0);
+            (await cluster.GantryAsync(Ct, args)).Expect(0);
     }
 
     private static async Task AssertPartitionIsOverSoonAsync(LabCluster cluster, string stack)

@@ -65,7 +65,7 @@ internal static class NetworkConsistencyCheck
     public static IEnumerable<NetworkInconsistency> Of(Snapshot state, IReadOnlyList<NodeNetworkStatus> nodes)
     {
         var serving = state.Services.ToDictionary(
-            s => s.FullName, s => ServiceTask.Serving(state.TasksOf(s.Id), s.ServingRevision).SelectMany(t => t.Observed.Addresses).ToList());
+            s => s.FullName, s => ServiceTask.Serving(state.TasksOf(s.Id), s.ServingRevision).SelectMany(t => t.Observed.Addresses).Where(a => !NetworkSubnetCalculator.IsIpv6(a.Address)).ToList());
         return nodes.SelectMany(node => OfMesh(node).Concat(OfContainers(state, node)).Concat(OfServices(state, node, nodes, serving)));
     }
 

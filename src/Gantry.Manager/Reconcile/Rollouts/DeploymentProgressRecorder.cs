@@ -82,7 +82,7 @@ internal static class DeploymentProgressRecorder
             Services = progress,
             AllowedActions = [.. Enum.GetValues<RolloutAction>().Where(action => services.Any(s => context.Tx.Allows(s, action)))],
             Failures = TaskOutcomeCollector.FailuresOf(state, services, deployment),
-            EngineWarnings = [.. EngineWarningCollector.Of(state, services, deployment), .. UnreachableDependencyDetector.Of(state, services)],
+            EngineWarnings = [.. EngineWarningCollector.Of(state, services, deployment)],
         };
         if (progress.FirstOrDefault(p => p.State == DeploymentState.Failed) is { } failed)
             Finish(context, next, DeploymentState.Failed, failed.Blocked ?? $"{failed.Service} failed.");

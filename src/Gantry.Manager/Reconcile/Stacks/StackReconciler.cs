@@ -119,6 +119,8 @@ internal static class StackReconciler
                 continue;
             var subnets = known?.Subnets ?? new Dictionary<NodeId, string>();
             var network = new Network(spec.External ? null : stack, spec, subnets);
+            if (spec.EnableIpv6 && known is not null && known.Spec.Ipv6Subnet == spec.Ipv6Subnet)
+                network = network with { Ipv6Blocks = known.Ipv6Blocks };
             tx.Put(spec.HasOneSubnet && known is not null ? network with { Blocks = known.Blocks } : network);
         }
 

@@ -1,7 +1,6 @@
 using System.Net;
-using System.Security.Cryptography;
-using System.Text;
 using Gantry.Model.Networks;
+using Gantry.Model.Wire;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker.Mapping;
@@ -19,26 +18,26 @@ internal static class NetworkCreateRequestMapper
     private const string TrustedInterfaces = "com.docker.network.bridge.trusted_host_interfaces";
 
     /// <param name="subnet">This node's range, CIDR; its first address is the node's unless the compose file sets another.</param>
-    /// <param name="block">The part of the subnet from which the engine gives addresses, CIDR. Null: as the file says.</param>
     /// <param name="trusted">Interfaces from which the engine lets packets for a container's own address pass. Empty: its default.</param>
-    public static CreateNetworkRequest For(NetworkSpec spec, string? stack, string clusterId, string subnet, string? block, IReadOnlyList<string> trusted) => new(spec.Name)
+    public static CreateNetworkRequest For(AssignedNetwork network, string clusterId, string subnet, IReadOnlyList<string> trusted)
     {
-        Driver = EngineDriverOf(spec),
-        // The engine would keep its containers from those on other nodes, too. Our own rules close it instead.
-        Internal = spec is { Internal: true, SpansNodes: false } ? true : null,
-        Attachable = spec.Attachable ? true : null,
-        Options = OptionsOf(spec, trusted),
-        Labels = LabelsOf(spec, stack, clusterId),
-        EnableIpv6 = spec.EnableIpv6 ? true : null,
-        Addressing = new NetworkIpamConfig
+        var spec = network.Spec;
+        List<IpamAddressPool> pools = [Pool(subnet, $"{NetworkSubnetCalculator.GatewayOf(IPNetwork.Parse(subnet), spec.Addresses?.Gateway)}", spec.Addresses, network.Blocks)];
+        if (spec.Ipv6SubnetIn(clusterId) is { } ipv6)
+            pools.Add(Pool(ipv6, $"{NetworkSubnetCalculator.GatewayOf(IPNetwork.Parse(ipv6), spec.Ipv6Addresses?.Gateway)}", spec.Ipv6Addresses, network.Ipv6Blocks));
+        return new CreateNetworkRequest(spec.Name)
         {
-            Config =
-            [
-                Pool(subnet, $"{NetworkSubnetCalculator.GatewayOf(IPNetwork.Parse(subnet), spec.Addresses?.Gateway)}", spec.Addresses) with { IpRange = block ?? spec.Addresses?.IpRange },
-                .. spec.EnableIpv6 ? [Pool(spec.Ipv6Subnet ?? UniqueLocal(clusterId, spec.Name), spec.Ipv6Addresses?.Gateway, spec.Ipv6Addresses)] : Array.Empty<IpamAddressPool>(),
-            ],
-        },
-    };
+            Driver = EngineDriverOf(spec),
+
+            // The engine would keep its containers from those on other nodes, too. Our own rules close it instead.
+            Internal = spec is { Internal: true, SpansNodes: false } ? true : null,
+            Attachable = spec.Attachable ? true : null,
+            Options = OptionsOf(spec, trusted),
+            Labels = LabelsOf(spec, network.Stack, clusterId),
+            EnableIpv6 = spec.EnableIpv6 ? true : null,
+            Addressing = new NetworkIpamConfig { Config = pools },
+        };
+    }
 
     private static string EngineDriverOf(NetworkSpec spec) => spec.IsBridge ? "bridge" : spec.Driver;
 
@@ -47,16 +46,9 @@ internal static class NetworkCreateRequestMapper
         : spec.Options.Count > 0 ? spec.Options
         : null;
 
-    private static IpamAddressPool Pool(string subnet, string? gateway, IpamSpec? rules) =>
-        new(subnet, gateway, rules?.IpRange, rules is { Reserved.Count: > 0 } ? rules.Reserved : null);
-
-    // Engines before 27 do not choose an IPv6 range themselves. Nodes do not route IPv6 to each other, so all may use
-    // the same range.
-    private static string UniqueLocal(string clusterId, string network)
-    {
-        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{clusterId}/{network}")));
-        return $"fd{hash[..2]}:{hash[2..6]}:{hash[6..10]}:{hash[10..14]}::/64";
-    }
+    /// <param name="blocks">The engine gives addresses from the first to containers that are not Gantry's.</param>
+    private static IpamAddressPool Pool(string subnet, string gateway, IpamSpec? rules, IReadOnlyList<string> blocks) =>
+        new(subnet, gateway, blocks is [var first, ..] ? first : rules?.IpRange, rules is { Reserved.Count: > 0 } ? rules.Reserved : null);
 
     /// <summary>Reconstructs a network's spec from the engine's data, as far as the engine returns it.</summary>
     /// <param name="wanted">Tells which options to compare if a network has no list of them, because it was created
@@ -73,7 +65,7 @@ internal static class NetworkCreateRequestMapper
             Addresses = RulesOf(made, wanted.Addresses, isIpv6: false, hasBlocks: wanted.HasOneSubnet),
             EnableIpv6 = made.EnableIpv6,
             Ipv6Subnet = made.EnableIpv6 && wanted.Ipv6Subnet is not null ? PoolOf(made, isIpv6: true)?.Subnet : null,
-            Ipv6Addresses = wanted.Ipv6Subnet is null ? null : RulesOf(made, wanted.Ipv6Addresses, isIpv6: true, hasBlocks: false),
+            Ipv6Addresses = wanted.Ipv6Subnet is null ? null : RulesOf(made, wanted.Ipv6Addresses, isIpv6: true, hasBlocks: wanted.SpansNodes),
             Options = made.Options.Where(o => counted.Contains(o.Key)).ToDictionary(),
             Labels = GantryObjectLabels.FromFile(made.Labels, wanted.Labels),
         };

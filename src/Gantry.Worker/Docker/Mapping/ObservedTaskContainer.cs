@@ -1,3 +1,4 @@
+using Gantry.Model.Networks;
 using Gantry.Model.Tasks;
 using Gantry.Worker.Docker.Wire;
 
@@ -54,10 +55,12 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
             HealthOutput = lastFailure is { Length: > HealthOutputLimit } ? lastFailure[..HealthOutputLimit] : lastFailure,
             Addresses =
             [
-                .. details.NetworkSettings.Networks
-                    .Where(n => !string.IsNullOrEmpty(n.Value.IpAddress))
-                    .OrderBy(n => n.Key, StringComparer.Ordinal)
-                    .Select(n => new TaskAddress(n.Key, n.Value.IpAddress ?? "")),
+                .. from network in details.NetworkSettings.Networks
+                   where !string.IsNullOrEmpty(network.Value.IpAddress)
+                   from address in (string?[])[network.Value.IpAddress, network.Value.Ipv6Address]
+                   where !string.IsNullOrEmpty(address)
+                   orderby NetworkSubnetCalculator.IsIpv6(address), network.Key
+                   select new TaskAddress(network.Key, address),
             ],
             SharesNetwork = details.HostConfig.NetworkMode is { } mode && (mode == "host" || mode.StartsWith("container:", StringComparison.Ordinal)),
         };

@@ -32,8 +32,11 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
         bool IsForeign(string block) => foreign.Any(range => NetworkSubnetCalculator.Overlap(range, block));
     }
 
-    /// <summary>All addresses of a node's containers, CIDR.</summary>
+    /// <summary>All IPv4 addresses of a node's containers, CIDR.</summary>
     public static IEnumerable<string> RangesOf(MeshNode node) => node.Blocks.Prepend(node.Range);
+
+    /// <summary>The same with its IPv6 addresses.</summary>
+    public static IEnumerable<string> AllRangesOf(MeshNode node) => RangesOf(node).Concat(node.Ipv6Blocks);
 
     /// <summary>Whether an address belongs to a container of this node that others may reach.</summary>
     public bool IsOwn(IPAddress address) => Own.Contains(address) || OwnBlocks.Any(b => IPNetwork.Parse(b).Contains(address));
@@ -44,9 +47,9 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
         var text = new StringBuilder($"[Interface]\nPrivateKey = {key.Private}\nListenPort = {key.Identity.Port}\n");
         foreach (var node in Others)
         {
-            var host = node.Address.Contains(':', StringComparison.Ordinal) ? $"[{node.Address}]" : node.Address;
+            var host = NetworkSubnetCalculator.IsIpv6(node.Address) ? $"[{node.Address}]" : node.Address;
             text.Append(
-                $"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", RangesOf(node))}\nEndpoint = {host}:{node.Port}\nPersistentKeepalive = {KeepaliveSeconds}\n");
+                $"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", AllRangesOf(node))}\nEndpoint = {host}:{node.Port}\nPersistentKeepalive = {KeepaliveSeconds}\n");
         }
 
         return text.ToString();
@@ -62,6 +65,6 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
         return lines is [[_, var publicKey, var port, ..], ..]
             && publicKey == key.Identity.PublicKey
             && port == $"{key.Identity.Port}"
-            && lines.Skip(1).Select(peer => (peer[0], Sorted(peer[3].Split(',')))).ToHashSet().SetEquals(Others.Select(n => (n.PublicKey ?? "", Sorted(RangesOf(n)))));
+            && lines.Skip(1).Select(peer => (peer[0], Sorted(peer[3].Split(',')))).ToHashSet().SetEquals(Others.Select(n => (n.PublicKey ?? "", Sorted(AllRangesOf(n)))));
     }
 }

@@ -28,6 +28,9 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     /// <summary>Holds the node's own address where no interface of ours does.</summary>
     private const string Loopback = "lo";
 
+    // True at first: the previous process may have left it.
+    private bool _mayHaveLoopbackAddress = true;
+
     /// <summary>Name of the interface that leads to the other nodes.</summary>
     /// <exception cref="NetworkingException">The address of a node does not resolve.</exception>
     public async Task<string> NameForAsync(MeshConfig plan, CancellationToken ct) => plan.IsEncrypted ? name : (await PathToAsync(plan.Others[0], ct)).Device;
@@ -39,21 +42,39 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     {
         if (!plan.IsEncrypted)
         {
-            await RemoveAsync(ct);
+            await RemoveLinkAsync(ct);
+            _mayHaveLoopbackAddress = true;
             return await RouteAsync(plan, Loopback, ct);
         }
 
         var isChanged = !Exists(name);
+        if (isChanged)
+            await RemoveLoopbackAddressAsync(ct);
         isChanged |= await EncryptAsync(plan, key ?? throw NotInstalled("the wg command is missing"), ct);
         return await RouteAsync(plan, name, ct) || isChanged;
     }
 
-    /// <summary>Ends the encrypted connections to other nodes. Routes over the interface go with it.</summary>
+    /// <summary>Ends the connections to other nodes. Routes go with the node's own address.</summary>
     public async Task RemoveAsync(CancellationToken ct)
+    {
+        await RemoveLinkAsync(ct);
+        if (_mayHaveLoopbackAddress)
+            await RemoveLoopbackAddressAsync(ct);
+    }
+
+    private async Task RemoveLinkAsync(CancellationToken ct)
     {
         if (Exists(name))
             await SystemCommandResult.TryRunAsync(Ip, ["link", "delete", name], "", ct);
     }
+
+    private async Task RemoveLoopbackAddressAsync(CancellationToken ct)
+    {
+        await SystemCommandResult.TryRunAsync(Ip, ["-4", "address", "flush", "dev", Loopback, "label", LoopbackLabel], "", ct);
+        _mayHaveLoopbackAddress = false;
+    }
+
+    private string LoopbackLabel => $"{Loopback}:{name[^Math.Min(name.Length, 12)..]}";
 
     private static bool Exists(string device) => Directory.Exists(Path.Combine(Interfaces, device));
 
@@ -81,7 +102,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     }
 
     /// <param name="device">The interface that gets the node's own address.</param>
-    private static async Task<bool> RouteAsync(MeshConfig plan, string device, CancellationToken ct)
+    private async Task<bool> RouteAsync(MeshConfig plan, string device, CancellationToken ct)
     {
         var wanted = plan.IsEncrypted ? [.. plan.Others.SelectMany(MeshConfig.RangesOf).Select(r => $"{Shown(r)} dev {device} src {plan.Address}")] : await ViaAsync(plan, ct);
         var known = await RunAsync(["-4", "-o", "route", "show", "table", "main"], ct);
@@ -90,7 +111,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         var hasAddress = address.Contains($" {plan.Address}/32 ", StringComparison.Ordinal);
         if (hasAddress && ours.ToHashSet().SetEquals(wanted))
             return false;
-        await RunAsync(["address", "replace", $"{plan.Address}/32", "dev", device], ct);
+        await RunAsync(["address", "replace", $"{plan.Address}/32", "dev", device, "label", plan.IsEncrypted ? device : LoopbackLabel], ct);
         await RunAsync(["link", "set", device, "up"], ct);
         foreach (var route in ours.Except(wanted))
             await RunAsync(["route", "delete", .. route.Split(' ')], ct);
@@ -153,9 +174,12 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         return int.Parse(link[Array.IndexOf(link, "mtu") + 1], CultureInfo.InvariantCulture);
     }
 
-    private static async Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken ct)
+    /// <summary>Runs the command <c>ip</c>.</summary>
+    /// <returns>Its output.</returns>
+    /// <exception cref="NetworkingException">It is missing, or failed.</exception>
+    public static async Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken ct, string input = "")
     {
-        var run = await SystemCommandResult.TryRunAsync(Ip, arguments, "", ct) ?? throw new NetworkingException("Command 'ip' not found, so other nodes cannot be reached. Install the iproute2 package.");
+        var run = await SystemCommandResult.TryRunAsync(Ip, arguments, input, ct) ?? throw new NetworkingException("Command 'ip' not found, so other nodes cannot be reached. Install the iproute2 package.");
         return run.IsOk ? run.Output : throw new NetworkingException($"'{Ip} {string.Join(' ', arguments)}' failed: {run.Errors.Trim()}");
     }
 

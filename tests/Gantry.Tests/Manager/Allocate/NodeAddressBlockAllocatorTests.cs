@@ -1,3 +1,4 @@
+using Gantry.Manager.Control;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Endpoints;
 using Gantry.Model.Networks;
@@ -53,6 +54,20 @@ public sealed class NodeAddressBlockAllocatorTests
         Assert.Equal("172.29.0.0/30 172.29.0.4/32 172.29.0.6/31 172.29.0.8/29; 172.29.0.16/28", LeadingTo(rig));
     }
 
+    [Fact]
+    public async Task An_IPv6_subnet_is_divided_too_and_belongs_to_one_network()
+    {
+        await using var rig = await WithTwoNodesAsync();
+        var network = new NetworkSpec(Network) { EnableIpv6 = true, Ipv6Subnet = "fd00:6::/64" };
+
+        // The first block has room for 30.
+        await DeployAsync(rig, network, replicas: 62);
+        Assert.Equal("fd00:6::/123 fd00:6::20/123; fd00:6::40/123", string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Of(rig.State).Ipv6On(n.Id)))));
+
+        var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(new StackSpec("blog", [], [network with { Name = "blog_default", Ipv6Subnet = "fd00:6::/112" }], [])));
+        Assert.Contains("fd00:6::/64 of network 'shop_default'", refused.Reason, StringComparison.Ordinal);
+    }
+
     private static async Task<ChangeRig> WithTwoNodesAsync()
     {
         var rig = await ChangeRig.OpenAsync();
@@ -62,10 +77,12 @@ public sealed class NodeAddressBlockAllocatorTests
         return rig;
     }
 
-    private static async Task DeployAsync(ChangeRig rig, string subnet, int replicas)
+    private static Task DeployAsync(ChangeRig rig, string subnet, int replicas) => DeployAsync(rig, new NetworkSpec(Network) { Subnet = subnet }, replicas);
+
+    private static async Task DeployAsync(ChangeRig rig, NetworkSpec network, int replicas)
     {
         var web = new ServiceSpec("web", new ContainerSpec("web:1") { Networks = [new NetworkAttachment(Network, [])] }) { Replicas = replicas };
-        await rig.DeployAsync(new StackSpec("shop", [web], [new NetworkSpec(Network) { Subnet = subnet }], []));
+        await rig.DeployAsync(new StackSpec("shop", [web], [network], []));
     }
 
     private static async Task GiveAsync(ChangeRig rig, string node, string address)

@@ -4,6 +4,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Tasks;
@@ -66,6 +67,29 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await _worker.Node.Networks.EnsureAsync("shop_default", Ct);
 
         Assert.Contains(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n => n.Name == "shop_default");
+    }
+
+    /// <summary>The engine finishes a call whose caller has gone, as the last worker process has after a restart.</summary>
+    [Fact]
+    public async Task A_task_does_not_fail_for_a_network_that_an_earlier_request_has_just_created()
+    {
+        var network = new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []);
+        _worker.Engine.Gate.Fault = call =>
+        {
+            if (call == new EngineCallDescription("create network", "shop_default"))
+            {
+                _worker.Engine.Gate.Fault = _ => null;
+                Assert.True(_worker.Engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(network, WorkerNode.Cluster, "10.128.0.0/25", []), Ct).IsCompletedSuccessfully);
+            }
+
+            return null;
+        };
+        _worker.Node.Networks.Assign([network]);
+
+        await Assert.ThrowsAsync<SubnetUnavailableException>(() => _worker.Node.Networks.EnsureAsync("shop_default", Ct));
+        await _worker.Node.Networks.EnsureAsync("shop_default", Ct);
+
+        Assert.Empty(_worker.Node.Networks.Refused);
     }
 
     [Fact]

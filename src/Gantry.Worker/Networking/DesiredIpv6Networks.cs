@@ -1,0 +1,151 @@
+using System.Net;
+using Gantry.Model.Networks;
+using Gantry.Model.Wire;
+using Gantry.Worker.Dns;
+using Gantry.Worker.Networking.Mesh;
+
+namespace Gantry.Worker.Networking;
+
+/// <summary>
+/// What the kernel needs for the IPv6 subnets of this node's networks. Each is the same on all nodes and holds the virtual addresses of
+/// its services, so a container always calls from the subnet that it calls to, and that is the whole rule of isolation. Pure.
+/// </summary>
+/// <param name="Mesh">Null when no other node can be reached.</param>
+internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, AppliedMeshConfig? Mesh)
+{
+    /// <summary>The first 96 bits of <see cref="NextHopOf"/>.</summary>
+    public static readonly IPNetwork NextHops = IPNetwork.Parse("fe80::6761:0:0/96");
+
+    private const string NeighbourDiscovery = "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept";
+
+    public static DesiredIpv6Networks Of(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
+    {
+        var open = networks.Where(n => n is { Ipv6Subnet: not null, Spec.Internal: false }).Select(n => n.Spec.Name).ToList();
+        List<Ipv6Network> all =
+        [
+            .. from network in networks
+               let reachable = ReachableReplicaAddresses.OnIpv6(network, clients, mesh)
+               where reachable is not null && network.Subnet is not null
+               select new Ipv6Network(reachable.Subnet, IPNetwork.Parse(network.Subnet ?? ""), [.. reachable.VirtualAddressesOn(network)])
+               {
+                   Remote =
+                   [
+                       .. from node in mesh?.Plan.Others ?? []
+                          from block in node.Ipv6Blocks.Select(b => IPNetwork.Parse(b))
+                          where reachable.Subnet.Contains(block.BaseAddress)
+                          select (block, node),
+                   ],
+                   Exits = network.Spec.Internal ? [.. clients.Where(c => c.Networks.Any(open.Contains)).SelectMany(c => c.Addresses).Where(reachable.Subnet.Contains)] : null,
+                   IsRouted = network.Spec.Options.GetValueOrDefault("com.docker.network.bridge.gateway_mode_ipv6") is "routed" or "nat-unprotected",
+               },
+        ];
+        return new DesiredIpv6Networks(all, all.Count == 0 ? null : mesh);
+    }
+
+    /// <summary>Without WireGuard, an IPv6 route needs an IPv6 address of the other node, which its local network may not have.</summary>
+    /// <param name="range">The node's part of the address pool.</param>
+    /// <returns>A link-local address.</returns>
+    public static IPAddress NextHopOf(IPNetwork range) => new([.. NextHops.BaseAddress.GetAddressBytes()[..12], .. range.BaseAddress.GetAddressBytes()]);
+
+    /// <summary>The routes to other nodes, as <c>ip route</c> prints and reads them.</summary>
+    public IEnumerable<string> Routes() =>
+        from network in All
+        from remote in network.Remote
+        let via = Mesh is { Plan.IsEncrypted: false } ? $" via {NextHopOf(IPNetwork.Parse(remote.Node.Range))}" : ""
+        select $"{(remote.Block.HostBits() == 0 ? $"{remote.Block.BaseAddress}" : $"{remote.Block}")}{via} dev {Mesh?.Interface}";
+
+    /// <summary>Whether a flow to a virtual address goes to a container of these networks that a new flow would not go to.</summary>
+    public bool IsStale(IPAddress destination, IPAddress answering) =>
+        All.Any(n => n.Subnet.Contains(destination) && !n.Virtual.Any(v => v.Address.Equals(destination) && v.Backends.Contains(answering)));
+
+    /// <summary>The nftables script that replaces the table, in one transaction. The priorities are those of <see cref="NftablesScriptBuilder"/>.</summary>
+    public string Script(string table) => $$"""
+        add table ip6 {{table}}
+        delete table ip6 {{table}}
+        table ip6 {{table}} {
+          chain spoof {
+            type filter hook prerouting priority -150; policy accept;
+            {{Lines(All.Select(n => $"ip6 saddr {n.Subnet} ct direction original fib saddr . iif oif missing drop"))}}
+          }
+          chain prerouting {
+            type nat hook prerouting priority -110; policy accept;
+            {{Lines(All.SelectMany(n => n.Translations()))}}
+          }
+          chain closed {
+            {{Lines(All.SelectMany(n => n.Closing()))}}
+          }
+          chain input {
+            type filter hook input priority -15; policy accept;
+            {{NeighbourDiscovery}}
+            jump closed
+          }
+          chain forward {
+            type filter hook forward priority -10; policy accept;
+            {{NeighbourDiscovery}}
+            {{(Mesh is null ? "" : $"oifname \"{Mesh.Interface}\" tcp flags & (syn|rst) == syn tcp option maxseg size set rt mtu")}}
+            ct state related accept
+            ct direction reply accept
+            jump closed
+            {{Lines(All.SelectMany(n => n.Admission()))}}
+          }
+          chain postrouting {
+            type nat hook postrouting priority 90; policy accept;
+            {{Lines(All.SelectMany(n => n.Sources()))}}
+          }
+        }
+
+        """;
+
+    private static string Lines(IEnumerable<string> rules) => string.Join("\n    ", rules);
+}
+
+/// <summary>The IPv6 side of one network on this node, with its nftables rules.</summary>
+/// <param name="Ipv4Subnet">Tells its bridge.</param>
+internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IReadOnlyList<ServiceVirtualAddress> Virtual)
+{
+    /// <summary>The parts of the subnet that are on other nodes.</summary>
+    public IReadOnlyList<(IPNetwork Block, MeshNode Node)> Remote { get; init; } = [];
+
+    /// <summary>If it is internal: its containers that have a way out on another network, as in <see cref="InternalNetworkSubnets.Exits"/>.</summary>
+    public IReadOnlyList<IPAddress>? Exits { get; init; }
+
+    /// <summary>The file asks the engine to let others call its containers by their addresses.</summary>
+    public bool IsRouted { get; init; }
+
+    /// <summary>The addresses that containers look for on their bridge, and that only the node can answer for.</summary>
+    public IEnumerable<IPAddress> Proxied() => Remote.SelectMany(r => r.Block.Split(hostBits: 0)).Select(one => one.BaseAddress).Concat(Virtual.Select(v => v.Address));
+
+    public IEnumerable<string> Translations() =>
+        Virtual.Where(v => v.Backends.Count > 0).Select(v => $"ip6 daddr {v.Address} ip6 saddr {Subnet} {NftablesScriptBuilder.SetVirtualMark} {v.Translation}");
+
+    // Dropped, not rejected: a container's address is known only once it runs, and its first packet is sent again.
+    public IEnumerable<string> Closing()
+    {
+        if (Exits is null)
+            yield break;
+        if (Exits.Count > 0)
+            yield return $"ip6 saddr {{ {string.Join(", ", Exits)} }} return";
+        yield return $"ip6 saddr {Subnet} ip6 daddr != {{ {Subnet}, ff02::/16 }} ct direction original drop";
+    }
+
+    public IEnumerable<string> Admission()
+    {
+        // Still addressed to a service: it has no replica.
+        if (Virtual.Count > 0)
+            yield return $"ip6 saddr {Subnet} ip6 daddr {{ {string.Join(", ", Virtual.Select(v => v.Address))} }} reject with icmpv6 type port-unreachable";
+        yield return $"ip6 saddr {Subnet} ip6 daddr {Subnet} {NftablesScriptBuilder.SetMark} accept";
+
+        // The engine translates what comes for ports with `mode: host`.
+        if (!IsRouted)
+            yield return $"ip6 daddr {Subnet} ct status & dnat == 0 drop";
+    }
+
+    // Between nodes containers keep their addresses, which the engine would replace. A replica on the caller's own bridge would
+    // answer past the translation.
+    public IEnumerable<string> Sources()
+    {
+        if (Remote.Count > 0)
+            yield return $"ip6 saddr {Subnet} ip6 daddr {{ {string.Join(", ", Remote.Select(r => r.Block))} }} snat to ip6 saddr";
+        yield return $"ip6 saddr {Subnet} ip6 daddr {Subnet} ct status dnat masquerade";
+    }
+}

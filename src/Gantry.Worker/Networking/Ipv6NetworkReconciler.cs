@@ -1,0 +1,133 @@
+using System.Net;
+using Gantry.Model.Ids;
+using Gantry.Worker.Networking.Mesh;
+
+namespace Gantry.Worker.Networking;
+
+/// <summary>
+/// Reconciles the kernel with <see cref="DesiredIpv6Networks"/>: a table <c>ip6 gantry_…</c>, a rule in DOCKER-USER, routes to other
+/// nodes, and neighbour proxy entries on the bridges. All of it outlives the process; a node without IPv6 networks has none of it.
+/// Not for concurrent use.
+/// </summary>
+internal sealed class Ipv6NetworkReconciler(string table)
+{
+    private readonly IptablesForwardRule _forward = new(table, "ip6tables");
+
+    /// <summary>Tells our routes and our address from those of others: IPv6 has no labels.</summary>
+    private readonly string _metric = $"{2000 + (StableHash.Of(table) % 1_000_000)}";
+
+    private string? _script;
+    private string? _listing;
+    private Neighbourhood? _applied;
+    private HashSet<IPAddress>? _backends;
+
+    // False at first: the previous process may have left something.
+    private bool _isRemoved;
+
+    /// <param name="isCompared">Whether to read the kernel's state even if nothing new is wanted.</param>
+    /// <returns>Whether something was repaired that somebody else had changed.</returns>
+    /// <exception cref="NetworkingException">A tool is missing or was refused.</exception>
+    public async Task<bool> ApplyAsync(DesiredIpv6Networks wanted, bool isCompared, CancellationToken ct)
+    {
+        if (wanted.All.Count == 0)
+        {
+            if (!_isRemoved)
+                await RemoveAsync(ct);
+            return false;
+        }
+
+        // The rules come first: they guard what the routes lead to.
+        _isRemoved = false;
+        var isRepaired = await ApplyRulesAsync(wanted.Script(table), isCompared, ct);
+        ForgetStaleFlows(wanted);
+        var neighbourhood = Neighbourhood.Of(wanted);
+        var isSame = _applied?.IsSameAs(neighbourhood) == true;
+        if (isSame && !isCompared)
+            return isRepaired;
+        _applied = null;
+        var isChanged = await _forward.EnsureAsync(ct) | await ApplyAsync(neighbourhood, ct);
+        _applied = neighbourhood;
+        return isRepaired || (isSame && isChanged);
+    }
+
+    /// <summary>Does not depend on what this process applied. Proxy entries go with their bridges.</summary>
+    public async Task RemoveAsync(CancellationToken ct)
+    {
+        if (await ListAsync(ct) is not null)
+        {
+            await ApplyAsync(new Neighbourhood([], [], [], []), ct);
+            await _forward.RemoveAsync(ct);
+            await NftablesCommandResult.ChangeAsync($"add table ip6 {table}\ndelete table ip6 {table}\n", ct);
+        }
+
+        (_script, _listing, _applied, _isRemoved) = (null, null, null, true);
+    }
+
+    private async Task<bool> ApplyRulesAsync(string script, bool isCompared, CancellationToken ct)
+    {
+        var isSame = script == _script;
+        if (isSame && (!isCompared || await ListAsync(ct) == _listing))
+            return false;
+        _script = null;
+        await NftablesCommandResult.ChangeAsync(script, ct);
+        (_script, _listing) = (script, await ListAsync(ct));
+        return isSame;
+    }
+
+    // See NetworkFlow.IsStale. This walks over all connections of the host, so only when a replica has left.
+    private void ForgetStaleFlows(DesiredIpv6Networks wanted)
+    {
+        var backends = wanted.All.SelectMany(n => n.Virtual).SelectMany(v => v.Backends).ToHashSet();
+        if (_backends?.IsSubsetOf(backends) != true)
+            ConntrackTable.Forget(flow => flow.Protocol == PortProtocol.Udp && (flow.Mark & ServiceVirtualAddresses.Mark) != 0 && wanted.IsStale(flow.Destination.Address, flow.Answering.Address));
+        _backends = backends;
+    }
+
+    /// <returns>Whether anything had to be changed.</returns>
+    private async Task<bool> ApplyAsync(Neighbourhood wanted, CancellationToken ct)
+    {
+        foreach (var bridge in wanted.Bridges)
+            await LocalBridges.AnswerForOthersOverIpv6Async(bridge, ct);
+
+        // "fd00::20/123 via fe80::1 dev eth0 pref medium", "fd00::21 dev br-0a proxy", "2: eth0 inet6 fe80::1/128 metric 2001 scope link"
+        var routes = (await ReadAsync(["route", "show", "metric", _metric], ct)).Select(words => string.Join(' ', words[..(Array.IndexOf(words, "dev") + 2)]));
+        var proxies = (await ReadAsync(["neighbour", "show", "proxy"], ct)).Where(words => wanted.Bridges.Contains(words[2])).Select(words => string.Join(' ', words[..3]));
+        var addresses = (await ReadAsync(["address", "show", "to", $"{DesiredIpv6Networks.NextHops}"], ct)).Where(words => words.Contains(_metric)).Select(words => $"{words[3]} dev {words[1]}");
+        List<string> commands =
+        [
+            .. Difference(addresses, wanted.Addresses, (verb, a) => $"address {verb} {a} metric {_metric} nodad noprefixroute"),
+            .. Difference(routes, wanted.Routes, (verb, r) => $"route {verb} {r} metric {_metric}"),
+            .. Difference(proxies, wanted.Proxies, (verb, p) => $"neighbour {verb} proxy {p}"),
+        ];
+        if (commands.Count > 0)
+            await MeshInterface.RunAsync(["-6", "-force", "-batch", "-"], ct, string.Join('\n', commands) + '\n');
+        return commands.Count > 0;
+    }
+
+    private static IEnumerable<string> Difference(IEnumerable<string> found, HashSet<string> wanted, Func<string, string, string> command)
+    {
+        var have = found.ToHashSet();
+        return [.. have.Except(wanted).Select(one => command("delete", one)), .. wanted.Except(have).Select(one => command("replace", one))];
+    }
+
+    private static async Task<IEnumerable<string[]>> ReadAsync(IReadOnlyList<string> arguments, CancellationToken ct) =>
+        (await MeshInterface.RunAsync(["-6", "-o", .. arguments], ct)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+
+    private Task<string?> ListAsync(CancellationToken ct) => NftablesCommandResult.ListAsync($"ip6 {table}", ct);
+
+    /// <summary>How packets find their next hop, each entry in the words of the command <c>ip</c>.</summary>
+    private sealed record Neighbourhood(HashSet<string> Bridges, HashSet<string> Addresses, HashSet<string> Routes, HashSet<string> Proxies)
+    {
+        public static Neighbourhood Of(DesiredIpv6Networks wanted)
+        {
+            var bridges = LocalSubnet.ReadAll().Join(wanted.All, c => c.Range, n => n.Ipv4Subnet, (c, n) => (Name: c.Interface, Network: n)).Where(b => b.Name != wanted.Mesh?.Interface).ToList();
+            return new Neighbourhood(
+                [.. bridges.Select(b => b.Name)],
+                wanted.Mesh is { Plan.IsEncrypted: false } mesh ? [$"{new IPNetwork(DesiredIpv6Networks.NextHopOf(mesh.Plan.Own), 128)} dev {mesh.Interface}"] : [],
+                [.. wanted.Routes()],
+                [.. bridges.SelectMany(b => b.Network.Proxied().Select(address => $"{address} dev {b.Name}"))]);
+        }
+
+        public bool IsSameAs(Neighbourhood other) => Bridges.SetEquals(other.Bridges) && Addresses.SetEquals(other.Addresses) && Routes.SetEquals(other.Routes) && Proxies.SetEquals(other.Proxies);
+    }
+}
