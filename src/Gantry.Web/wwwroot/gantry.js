@@ -24,6 +24,12 @@ globalThis.gantry = {
         return [Math.max(20, Math.floor((element.clientWidth - 32) / (width / 100))), Math.max(8, Math.floor((element.clientHeight - 16) / height))];
     },
 
+    /** Tells a terminal its new columns and rows, as long as its element is on the page. */
+    onResize(element, terminal) {
+        const observer = new ResizeObserver(() => element.isConnected ? terminal.invokeMethodAsync('ResizeAsync', ...gantry.cells(element)) : observer.disconnect());
+        observer.observe(element);
+    },
+
     /** A new line begins where the one before did, and two spaces further after a colon. */
     keepIndent(source) {
         source.addEventListener('keydown', event => {

@@ -108,6 +108,11 @@ public sealed class PageTests
         await page.Keyboard.TypeAsync("echo $((6 * 7))\n");
         await page.Locator(".xterm-rows").GetByText("42", new() { Exact = true }).WaitForAsync();
         problems.AddRange(await browser.InspectAsync("busy-terminal"));
+        await page.Keyboard.TypeAsync("until [ $(stty size | cut -d' ' -f2) -lt 60 ]; do sleep 0.1; done; echo $((6 * 8))\n");
+        var window = page.ViewportSize!;
+        await page.SetViewportSizeAsync(400, window.Height);
+        await page.Locator(".xterm-rows").GetByText("48", new() { Exact = true }).WaitForAsync();
+        await page.SetViewportSizeAsync(window.Width, window.Height);
 
         await browser.OpenAsync("secrets");
         await Button("Change api_key").ClickAsync();
