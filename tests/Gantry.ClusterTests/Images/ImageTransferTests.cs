@@ -1,5 +1,6 @@
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
+using Gantry.Model.Api;
 
 namespace Gantry.ClusterTests.Images;
 
@@ -70,9 +71,18 @@ public sealed class ImageTransferTests : IAsyncLifetime
             images.Add(await CommitAsync(machine, "same"));
         Assert.Equal(3, images.Distinct().Count());
 
-        await Cluster.Server.DeployAndWaitAsync(RandomStack.Named("local"), OnePerNode, Ct);
+        // One task first: its image is pinned by the time that the other nodes get theirs.
+        var stack = RandomStack.Named("local");
+        await Cluster.Server.DeployAndWaitAsync(stack, OnePerNode.Replace("replicas: 3", "replicas: 1", StringComparison.Ordinal), Ct);
+        await Cluster.Server.Api.ScaleAsync($"{stack}_web", 3, Ct);
+        var (found, _) = await Eventually.FindAsync(
+            async ct => await Cluster.Server.Api.TasksAsync(stack, all: true, ct) is var tasks && (tasks.Count(t => t.InService) == 3 || tasks.Any(HasFailed)) ? tasks : null,
+            Eventually.Patience, () => Cluster.StoryAsync("three tasks are in service"), Ct);
 
+        Assert.Empty(found.Where(HasFailed).Select(t => t.Observed.Message));
         Assert.Equal(images, await RunningAsync());
+
+        static bool HasFailed(TaskItem task) => task.State is "failed" or "rejected";
     }
 
     /// <summary>Makes an image that only this machine has, and returns its id.</summary>

@@ -77,6 +77,36 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
             """;
     }
 
+    [Theory]
+    [InlineData("renamed", "back")]
+    [InlineData("fix", "front")]
+    public async Task A_service_or_network_with_a_fixed_address_is_renamed_without_a_failed_task(string service, string network)
+    {
+        await Server.DeployAndWaitAsync(_stack, Compose("fix", "back"), Ct);
+
+        await Server.DeployAndWaitAsync(_stack, Compose(service, network), Ct);
+
+        Assert.Equal(Address, await AddressOfAsync(service));
+        Assert.DoesNotContain(await Server.Api.TasksAsync(_stack, all: true, Ct), task => task.State is "failed" or "rejected");
+
+        // Without an init process, sleep ignores TERM: the old holder keeps the address for its whole grace period.
+        static string Compose(string service, string network) => $$"""
+            services:
+              {{service}}:
+                image: busybox:1.36
+                command: sleep 100000
+                stop_grace_period: 3s
+                networks:
+                  {{network}}:
+                    ipv4_address: {{Address}}
+            networks:
+              {{network}}:
+                ipam:
+                  config:
+                    - subnet: {{Subnet}}
+            """;
+    }
+
     private async Task<string> AddressOfAsync(string service) =>
         (await GantryAsync("exec", $"{_stack}_{service}", "hostname", "-i")).Expect(0).Output.Trim();
 
