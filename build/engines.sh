@@ -13,7 +13,7 @@ test_engines() {
   for project in Gantry.DockerTests Gantry.ClusterTests; do dotnet build "tests/$project" -v quiet; done
   mkdir -p "$results"
   for engine in "$@"; do
-    make_root "${engine%-containerd}"
+    make_root "$state/engines/${engine%-containerd}" "${engine%-containerd}" "${run_packages[@]%%=*}" docker-cli docker-buildx docker-registry procps
     passed=0 failed=0 skipped=0
     test_on "$engine" Gantry.DockerTests
     test_on "$engine" Gantry.ClusterTests --filter-class '*ThreeMachinesTests' '*MeshTests' '*Ipv6Tests' '*MovingTasksTests' '*BuildTests' '*ImageTransferTests'
@@ -24,16 +24,18 @@ test_engines() {
   [ $failures = 0 ]
 }
 
+# make_root FOLDER RELEASE PACKAGE...
 make_root() {
-  local root="$state/engines/$1" packages=("${run_packages[@]%%=*}" docker-cli docker-buildx docker-registry procps) list
-  list="$(IFS=,; echo "${packages[*]}")"
+  local root="$1" release="$2" list
+  shift 2
+  list="$(IFS=,; echo "$*")"
   [ "$(cat "$root/packages" 2>/dev/null)" != "$list" ] || return 0
-  say "unpacking Debian $1 with its Docker Engine into $root"
+  say "unpacking Debian $release with its Docker Engine into $root"
   rm -rf --one-file-system "$root"
   mkdir -p "$root"
   # This machine's proxy, and whether its mirror may be an old one.
   apt-config dump | grep -E '^Acquire::(http|Check-)' >"$root.conf" || true
-  mmdebstrap --variant=minbase --include="$list" --aptopt="$root.conf" --dpkgopt=force-unsafe-io "$1" "$root" 2>"$root.log" ||
+  mmdebstrap --variant=minbase --include="$list" --aptopt="$root.conf" --dpkgopt=force-unsafe-io "$release" "$root" 2>"$root.log" ||
     die "mmdebstrap failed, see $root.log"
   echo "$list" >"$root/packages"
 }

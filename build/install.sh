@@ -15,7 +15,7 @@ run_packages=(
 )
 
 test_packages=(
-  strace                  # kills at the N-th fsync
+  strace                  # sees what is flushed to the disk
   docker-registry         # private registries
   docker-compose          # the other tool that takes stacks down
   expect                  # terminals

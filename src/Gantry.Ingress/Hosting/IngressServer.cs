@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
@@ -40,9 +41,10 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     public async Task RunAsync(Action ready, CancellationToken finished)
     {
         var log = new AccessLog(Path.Combine(owner, "ingress-access.log"), time);
-        await using var open = Application(ListenPublic, services => services.AddHttpForwarder());
+        await using var open = Application(ListenPublic, builder => builder.Services.AddHttpForwarder());
         _handler = new RequestHandler(new RequestForwarder(open.Services.GetRequiredService<IHttpForwarder>(), time), _counters, log, time);
-        open.Run(_handler.AnswerAsync);
+        var http3 = Http3Listener.Beside(sockets.Https, folder, time, _log);
+        open.Run(http3 is null ? _handler.AnswerAsync : http3.Announcing(_handler.AnswerAsync));
         await RecallAsync(finished);
 
         var socket = folder.SocketOf(Environment.ProcessId);
@@ -55,10 +57,12 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
 
         using var ended = new CancellationTokenSource();
         var logging = log.RunAsync(ended.Token);
+        var quic = http3?.RunAsync(QuicApplication, finished) ?? Task.CompletedTask;
         await Task.Delay(Timeout.InfiniteTimeSpan, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await control.StopAsync(CancellationToken.None);
         using var patience = new CancellationTokenSource(IngressServerProcess.Drain, time);
         await open.StopAsync(patience.Token);
+        await quic;
         await ended.CancelAsync();
         await logging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -71,13 +75,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
 
     private void ListenPublic(KestrelServerOptions kestrel)
     {
-        kestrel.Limits.MaxRequestBodySize = null;
-
-        // The rest is for connections to tasks: a process without any files left can answer nobody.
-        kestrel.Limits.MaxConcurrentConnections = NativeMethods.RaiseOpenFiles() / 4 * 3;
-
-        // A browser that pauses a download reads nothing for a while.
-        kestrel.Limits.MinResponseDataRate = new MinDataRate(bytesPerSecond: 1, gracePeriod: TimeSpan.FromMinutes(1));
+        SetLimits(kestrel.Limits);
         if (sockets.Http is { } plain)
             kestrel.ListenHandle(plain);
         if (sockets.Https is { } secure)
@@ -95,7 +93,35 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         }
     }
 
-    private WebApplication Application(Action<KestrelServerOptions> listen, Action<IServiceCollection> services)
+    private WebApplication QuicApplication(IPEndPoint address)
+    {
+        var application = Application(
+            kestrel =>
+            {
+                SetLimits(kestrel.Limits);
+                kestrel.Listen(address, listen =>
+                {
+                    listen.Protocols = HttpProtocols.Http3;
+                    listen.UseHttps(_certificates.QuicHandshakes);
+                });
+            },
+            builder => builder.WebHost.UseQuic().UseKestrelHttpsConfiguration());
+        application.Run(_handler!.AnswerAsync);
+        return application;
+    }
+
+    private static void SetLimits(KestrelServerLimits limits)
+    {
+        limits.MaxRequestBodySize = null;
+
+        // The rest is for connections to tasks: a process without any files left can answer nobody.
+        limits.MaxConcurrentConnections = NativeMethods.RaiseOpenFiles() / 4 * 3;
+
+        // A browser that pauses a download reads nothing for a while.
+        limits.MinResponseDataRate = new MinDataRate(bytesPerSecond: 1, gracePeriod: TimeSpan.FromMinutes(1));
+    }
+
+    private WebApplication Application(Action<KestrelServerOptions> listen, Action<WebApplicationBuilder> configure)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(logs);
@@ -105,7 +131,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
             listen(kestrel);
         });
         builder.Services.AddSingleton<IConnectionListenerFactory, InheritedSocketListenerFactory>().AddSingleton(time);
-        services(builder.Services);
+        configure(builder);
 
         // Connections decide when it ends, see RunAsync.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan);
@@ -181,14 +207,15 @@ internal sealed class CertificateTable
     /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
     public TlsHandshakeCallbackOptions Handshakes => new()
     {
-        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(_proofs.TryGetValue(context.ClientHelloInfo.ServerName, out var proof) && TlsAlpnChallengeCertificate.IsAskedBy(context.Connection) ? proof.Options : new SslServerAuthenticationOptions
-        {
-            ServerCertificateContext = Find(context.ClientHelloInfo.ServerName) ?? throw new AuthenticationException("There is no certificate for this host."),
-            ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(_proofs.TryGetValue(context.ClientHelloInfo.ServerName, out var proof) && TlsAlpnChallengeCertificate.IsAskedBy(context.Connection)
+            ? proof.Options
+            : OptionsFor(context.ClientHelloInfo.ServerName, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11])),
+    };
 
-            // Set explicitly, or the machine's OpenSSL settings would decide.
-            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-        }),
+    /// <summary>The same for HTTP/3, over which no ACME server asks.</summary>
+    public TlsHandshakeCallbackOptions QuicHandshakes => new()
+    {
+        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(OptionsFor(context.ClientHelloInfo.ServerName, [SslApplicationProtocol.Http3])),
     };
 
     /// <summary>Certificates that cannot be read are left out; the manager checks them before it stores them.</summary>
@@ -206,6 +233,15 @@ internal sealed class CertificateTable
 
         _byHost = next;
     }
+
+    private SslServerAuthenticationOptions OptionsFor(string host, List<SslApplicationProtocol> protocols) => new()
+    {
+        ServerCertificateContext = Find(host) ?? throw new AuthenticationException("There is no certificate for this host."),
+        ApplicationProtocols = protocols,
+
+        // Set explicitly, or the machine's OpenSSL settings would decide.
+        EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+    };
 
     private SslStreamCertificateContext? Find(string host)
     {

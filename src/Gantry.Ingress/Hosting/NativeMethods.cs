@@ -2,13 +2,16 @@ using System.Runtime.InteropServices;
 
 namespace Gantry.Ingress.Hosting;
 
-/// <summary>What .NET has no way to ask of the kernel: a session of its own, and sockets that a new program inherits.</summary>
+/// <summary>What .NET has no way to ask of the kernel: a session of its own, limits, memory that stays out of swap, and sockets that a new program inherits.</summary>
 internal static partial class NativeMethods
 {
     private const int SetDescriptorFlags = 2;
     private const int CloseOnExec = 1;
     private const int Hangup = 1;
     private const int OpenFiles = 7;
+
+    // MCL_CURRENT, MCL_FUTURE and MCL_ONFAULT: pages are locked once they are used, so reserved address space costs nothing.
+    private const int AllPagesOnUse = 1 | 2 | 4;
 
     /// <summary>Leaves the terminal and the process group of the parent: neither Ctrl+C nor the end of the terminal reaches it.</summary>
     public static void BeginSession()
@@ -30,6 +33,19 @@ internal static partial class NativeMethods
             return long.MaxValue;
         _ = SetLimit(OpenFiles, limit with { Current = limit.Most });
         return (long)Math.Min(limit.Most, long.MaxValue);
+    }
+
+    /// <summary>
+    /// Keeps the memory of this process, which has secrets and keys in clear, out of swap. Only where that is needed: the kernel cannot
+    /// take locked pages of the program's file back either.
+    /// </summary>
+    /// <returns>False if it may be swapped: locking needs CAP_IPC_LOCK.</returns>
+    public static bool AvoidSwap()
+    {
+        if (!File.Exists("/proc/swaps") || !File.ReadLines("/proc/swaps").Skip(1).Any())
+            return true;
+        var limit = $"/sys/fs/cgroup{File.ReadLines("/proc/self/cgroup").FirstOrDefault(line => line.StartsWith("0::", StringComparison.Ordinal))?[3..]}/memory.swap.max";
+        return (File.Exists(limit) && File.ReadAllText(limit).Trim() == "0") || LockAll(AllPagesOnUse) == 0;
     }
 
     /// <summary>Writes what goes to standard output and error to a file from now on, and reads nothing any more.</summary>
@@ -57,6 +73,9 @@ internal static partial class NativeMethods
 
     [LibraryImport("libc", EntryPoint = "setrlimit")]
     private static partial int SetLimit(int resource, in ResourceLimit limit);
+
+    [LibraryImport("libc", EntryPoint = "mlockall")]
+    private static partial int LockAll(int flags);
 
     [LibraryImport("libc", EntryPoint = "dup2")]
     private static partial int Duplicate(int from, int to);

@@ -71,7 +71,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             request.HeartbeatEvery ?? before.HeartbeatEvery,
             request.SuspectAfter ?? before.SuspectAfter,
             request.DownAfter ?? before.DownAfter,
-            request.RestartGrace ?? before.RestartGrace);
+            request.RestartGrace ?? (request.DownAfter is { } down && down > before.RestartGrace ? down : before.RestartGrace));
     }
 
     private static string Changes(ClusterSettings before, ClusterSettings after) => string.Join(" and ", Each(before, after));

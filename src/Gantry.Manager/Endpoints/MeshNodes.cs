@@ -4,7 +4,6 @@ using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
-using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Endpoints;

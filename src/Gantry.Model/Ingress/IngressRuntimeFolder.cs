@@ -28,6 +28,9 @@ public sealed record IngressRuntimeFolder(string Path)
     /// <summary>The ports that it must leave to services, one a line.</summary>
     public string Yielded => System.IO.Path.Combine(Path, "yielded");
 
+    /// <summary>Locked by the process that has the UDP port.</summary>
+    public string Http3Lock => System.IO.Path.Combine(Path, "http3.lock");
+
     public string SocketOf(int process) => System.IO.Path.Combine(Path, $"control.{process}");
 
     /// <summary>Whether a keeper runs.</summary>

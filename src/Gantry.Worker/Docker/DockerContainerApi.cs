@@ -21,7 +21,7 @@ internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContain
 
     public Task StartAsync(string container, CancellationToken ct) => http.SendAsync(
         new EngineCallDescription("start container", container), HttpMethod.Post,
-        EngineApiPath.Of("containers", container, "start"), body: null, ct);
+        EngineApiPath.Of("containers", container, "start"), body: null, ct, http.Deadlines.Start);
 
     public async Task StopAsync(string container, TimeSpan grace, CancellationToken ct)
     {

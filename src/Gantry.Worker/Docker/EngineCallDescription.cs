@@ -19,6 +19,12 @@ internal sealed record EngineTimeouts(TimeSpan Ping, TimeSpan Call, TimeSpan Pul
 {
     public static readonly EngineTimeouts Default =
         new(Ping: TimeSpan.FromSeconds(5), Call: TimeSpan.FromSeconds(30), PullSilence: TimeSpan.FromMinutes(5));
+
+    /// <summary>
+    /// For a start, which the engine abandons with its caller, so that the task fails. It mounts the volumes, and an NFS server
+    /// that has just restarted makes its clients wait for 90 s.
+    /// </summary>
+    public TimeSpan Start => 4 * Call;
 }
 
 /// <summary>Path and query of a call. Every part is escaped, so a name cannot change the path.</summary>

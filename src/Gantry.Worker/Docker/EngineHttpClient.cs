@@ -50,11 +50,12 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         _negotiated is { } known ? ValueTask.FromResult(known.Version) : new ValueTask<EngineApiVersion>(PingAsync(ct));
 
     /// <summary>Sends a call and ignores the response body.</summary>
+    /// <param name="deadline">Null: <see cref="EngineTimeouts.Call"/>.</param>
     public async Task SendAsync(
-        EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, CancellationToken ct)
+        EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, CancellationToken ct, TimeSpan? deadline = null)
     {
         var version = await VersionAsync(ct);
-        await WithinAsync(call, deadlines.Call, async both =>
+        await WithinAsync(call, deadline ?? deadlines.Call, async both =>
         {
             using var response = await SendAsync(_calls, call, Request(method, $"/v{version}{path}", body), both);
             return response.StatusCode;

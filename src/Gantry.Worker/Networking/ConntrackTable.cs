@@ -130,16 +130,13 @@ internal sealed record NetworkFlow(PortProtocol Protocol, IPEndPoint Destination
     public bool IsRouted => (Mark & NftablesScriptBuilder.Mark) != 0;
 
     /// <summary>
-    /// Whether the UDP flow goes to a different place than a new flow would. Rules apply only to a flow's first packet, and
+    /// Whether the UDP flow over IPv4 goes to a different place than a new flow would. Rules apply only to a flow's first packet, and
     /// a UDP flow ends only by silence, so a client that keeps sending would stay with a dead replica, or with no
     /// backend if it started before the port was published. Pure.
     /// </summary>
     /// <param name="isLocal">Whether an address belongs to this host.</param>
     public bool IsStale(DesiredNftablesRuleset routes, Func<IPAddress, bool> isLocal)
     {
-        // Those are in another table.
-        if (Destination.Address.IsIpv6())
-            return false;
         var route = routes.Routes.Where(r => r.Protocol == PortProtocol.Udp && r.Port == Destination.Port)
             .OrderBy(r => r.HostIp is null)
             .FirstOrDefault(r => r.HostIp is null || r.HostIp.Equals(Destination.Address));

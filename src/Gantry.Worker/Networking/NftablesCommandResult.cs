@@ -12,6 +12,7 @@ namespace Gantry.Worker.Networking;
 internal sealed partial record NftablesCommandResult(bool IsOk, string Output, string Errors)
 {
     private const string Library = "libnftables.so.1";
+    private const string HostCommand = "/usr/sbin/nft";
 
     // NFT_CTX_OUTPUT_STATELESS and NFT_CTX_OUTPUT_JSON in nftables/libnftables.h.
     private const uint StatelessJson = (1 << 2) | (1 << 4);
@@ -20,25 +21,36 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     // thread that ever did. Not one of the pool: the kernel holds up a change until no packet uses the old rules.
     private static readonly BlockingCollection<Task<NftablesCommandResult>> Calls = Begin();
 
+    /// <summary>
+    /// Where the container image sees the files of its host, if that has the command <c>nft</c>. It is used instead of the image's
+    /// library, which may be older: that of Debian 12 crashed on a host with Debian 13.
+    /// </summary>
+    private static readonly string? HostRoot =
+        Environment.GetEnvironmentVariable("GANTRY_HOST_ROOT") is { Length: > 0 } root && File.Exists($"{root}{HostCommand}") ? root : null;
+
     public static bool IsInstalled => NativeLibrary.TryLoad(Library, out _);
 
     /// <param name="commands">In the language of <c>nft -f</c>. All of them take effect, or none.</param>
+    /// <param name="arguments">What does the same with the command <c>nft</c>, which gets <paramref name="commands"/> as its input if the last is <c>-</c>.</param>
     /// <exception cref="NetworkingException">The library is not installed.</exception>
-    public static Task<NftablesCommandResult> RunAsync(string commands, CancellationToken ct)
+    private static async Task<NftablesCommandResult> RunAsync(string commands, string[] arguments, CancellationToken ct)
     {
+        if (HostRoot is not null && await SystemCommandResult.TryRunAsync("chroot", [HostRoot, HostCommand, .. arguments], arguments is [.., "-"] ? commands : "", ct) is { } run)
+            return new NftablesCommandResult(run.IsOk, run.Output, run.Errors);
         var call = new Task<NftablesCommandResult>(() => Run(commands), TaskCreationOptions.RunContinuationsAsynchronously);
         Calls.Add(call, ct);
-        return call;
+        return await call;
     }
 
     /// <param name="table">Family and name, for example <c>ip filter</c>.</param>
     /// <returns>The table as JSON; null if it does not exist.</returns>
-    public static async Task<string?> ListAsync(string table, CancellationToken ct) => await RunAsync($"list table {table}", ct) is { IsOk: true } run ? run.Output : null;
+    public static async Task<string?> ListAsync(string table, CancellationToken ct) =>
+        await RunAsync($"list table {table}", ["--json", "--stateless", $"list table {table}"], ct) is { IsOk: true } run ? run.Output : null;
 
     /// <exception cref="NetworkingException">The kernel rejected the commands.</exception>
     public static async Task ChangeAsync(string commands, CancellationToken ct)
     {
-        if (await RunAsync(commands, ct) is { IsOk: false } run)
+        if (await RunAsync(commands, ["--file", "-"], ct) is { IsOk: false } run)
             throw new NetworkingException($"The kernel rejected the firewall rules: {run.Errors.Trim()}");
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Gantry.Model.Networks;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Worker.Networking;
@@ -209,7 +210,7 @@ internal sealed partial class PortRouteReconciler
         // a replica that left a service has some.
         if (hasUdp || _mayHaveUdpFlows || !_virtualBackends.IsSubsetOf(backends))
         {
-            var forgotten = ConntrackTable.Forget(flow => flow.Protocol == PortProtocol.Udp && flow.IsStale(wanted, LocalBridges.IsLocal));
+            var forgotten = ConntrackTable.Forget(flow => flow.Protocol == PortProtocol.Udp && !flow.Destination.Address.IsIpv6() && flow.IsStale(wanted, LocalBridges.IsLocal));
             if (forgotten > 0)
                 LogForgotten(forgotten);
         }

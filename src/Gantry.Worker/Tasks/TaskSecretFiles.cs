@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
@@ -13,10 +14,14 @@ namespace Gantry.Worker.Tasks;
 /// <remarks>The engine's archive API writes beneath a container's tmpfs, not into it: so they are files of the node, mounted read-only.</remarks>
 /// <param name="folder">Belongs to this worker alone.</param>
 /// <param name="valueOf">Gets a version of a secret or config from the manager; null when it no longer exists.</param>
-internal sealed class TaskSecretFiles(string folder, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> valueOf)
+internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> valueOf)
 {
     /// <summary>Unlike tmpfs, the kernel never writes it to swap.</summary>
     private const string Unswappable = "ramfs";
+
+    // MS_NOSUID, MS_NODEV and MS_NOEXEC; MNT_DETACH.
+    private const nuint DataOnly = 2 | 4 | 8;
+    private const int Detach = 2;
 
     private const int ReadableByAll = 0b100_100_100;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
@@ -24,17 +29,17 @@ internal sealed class TaskSecretFiles(string folder, Func<SecretKind, string, in
     private static readonly EngineCallDescription Operation = new("make the container");
 
     private readonly Lock _lock = new();
-    private Task? _mounting;
+    private bool _isInMemory;
 
     /// <summary>Where the engine finds a node's files. Not in the data folder, which is on disk.</summary>
     public static string FolderOf(NodeId node) => $"/run/gantry/files/{node}";
 
     /// <summary>Removes a folder with all its files and its file system. Does nothing if there is none.</summary>
-    public static async Task RemoveFolderAsync(string folder, CancellationToken ct)
+    public static void RemoveFolder(string folder)
     {
         if (!Directory.Exists(folder))
             return;
-        await SystemCommandResult.TryRunAsync("umount", ["--lazy", folder], "", ct);
+        _ = Unmount(folder, Detach);
         Directory.Delete(folder, recursive: true);
     }
 
@@ -50,7 +55,7 @@ internal sealed class TaskSecretFiles(string folder, Func<SecretKind, string, in
             return spec;
 
         var place = Path.Combine(folder, task.Id.ToString());
-        await EnsureInMemoryAsync(ct);
+        EnsureInMemory();
         Directory.CreateDirectory(place, OwnerOnly);
         var mounts = spec.Mounts.ToList();
         foreach (var (kind, grant) in grants)
@@ -110,28 +115,24 @@ internal sealed class TaskSecretFiles(string folder, Func<SecretKind, string, in
         File.Delete(path);
         await using (var file = new FileStream(path, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite }))
             await file.WriteAsync(value, ct);
-        if (grant.Uid is not null || grant.Gid is not null)
-            await RunAsync("chown", [$"{grant.Uid ?? "0"}:{grant.Gid ?? "0"}", path], ct);
+        if ((grant.Uid ?? grant.Gid) is not null && await SystemCommandResult.TryRunAsync("chown", [$"{grant.Uid ?? "0"}:{grant.Gid ?? "0"}", path], "", ct) is not { IsOk: true })
+            throw EngineException.Refused(null, Operation, "its secrets and configs cannot be written: chown failed");
         File.SetUnixFileMode(path, (UnixFileMode)(grant.Mode ?? ReadableByAll));
     }
 
-    private async Task EnsureInMemoryAsync(CancellationToken ct)
+    private void EnsureInMemory()
     {
-        Task mounting;
         lock (_lock)
-            mounting = _mounting = _mounting is null or { IsFaulted: true } or { IsCanceled: true } ? MountFolderAsync(ct) : _mounting;
-        await mounting;
-    }
-
-    private async Task MountFolderAsync(CancellationToken ct)
-    {
-        Directory.CreateDirectory(folder, OwnerOnly);
-        string[] mount = ["-t", Unswappable, "-o", "mode=0700,nosuid,nodev,noexec", "gantry-files", folder];
-        var format = new DriveInfo(folder).DriveFormat;
-        if (format is not (Unswappable or "tmpfs"))
-            await RunAsync("mount", mount, ct);
-        else if (format != Unswappable && MayMountOver(folder))
-            await SystemCommandResult.TryRunAsync("mount", mount, "", ct);
+        {
+            if (_isInMemory)
+                return;
+            Directory.CreateDirectory(folder, OwnerOnly);
+            var format = new DriveInfo(folder).DriveFormat;
+            var isOnDisk = format is not (Unswappable or "tmpfs");
+            if (format != Unswappable && (isOnDisk || MayMountOver(folder)) && MountAt("gantry-files", folder, Unswappable, DataOnly, "mode=0700") != 0 && isOnDisk)
+                throw EngineException.Refused(null, Operation, $"its secrets and configs cannot be written: no file system in memory can be mounted at {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
+            _isInMemory = true;
+        }
     }
 
     // Not over files of an earlier release, which could no longer be removed. And only within a shared mount, as systemd makes /run:
@@ -142,9 +143,10 @@ internal sealed class TaskSecretFiles(string folder, Func<SecretKind, string, in
             .Where(fields => $"{folder}/".StartsWith($"{fields[4].TrimEnd('/')}/", StringComparison.Ordinal)).OrderBy(fields => fields[4].Length).LastOrDefault() is { } mount
         && mount.Skip(6).Any(tag => tag.StartsWith("shared:", StringComparison.Ordinal));
 
-    private static async Task RunAsync(string tool, IReadOnlyList<string> arguments, CancellationToken ct)
-    {
-        if (await SystemCommandResult.TryRunAsync(tool, arguments, "", ct) is not { IsOk: true } done)
-            throw EngineException.Refused(null, Operation, $"its secrets and configs cannot be written: {tool} failed");
-    }
+    // The container image has no command for it.
+    [LibraryImport("libc", EntryPoint = "mount", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    private static partial int MountAt(string source, string target, string type, nuint flags, string options);
+
+    [LibraryImport("libc", EntryPoint = "umount2", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Unmount(string target, int flags);
 }

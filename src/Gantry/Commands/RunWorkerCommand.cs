@@ -79,7 +79,7 @@ internal static class WorkerUninstallCommand
             var (containers, networks) = await RemoveAsync(docker, node.ClusterId, ct);
             await new PortRouteReconciler(node.ClusterId[..RandomId.ShownLength], NullLogger<PortRouteReconciler>.Instance).RemoveAllAsync(ct);
             await new MeshInterface(WorkerComponents.MeshNameOf(node.Id), key: null).RemoveAsync(ct);
-            await TaskSecretFiles.RemoveFolderAsync(TaskSecretFiles.FolderOf(node.Id), ct);
+            TaskSecretFiles.RemoveFolder(TaskSecretFiles.FolderOf(node.Id));
             Directory.Delete(folder, recursive: true);
             printer.Line($"Removed {containers} containers, {networks} networks, the firewall rules and the data directory {folder}.");
             printer.Note($"The cluster still lists the node. Remove it with 'gantry node rm {node.Name}'.");

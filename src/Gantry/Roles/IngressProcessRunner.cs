@@ -28,6 +28,7 @@ internal static class IngressProcessRunner
     public static async Task<int> ServeAsync(string folder, string owner, string? http, string? https, CancellationToken ct)
     {
         using var logs = ServerLoggerFactory.CreateOnErrorStream();
+        NodeProcess.Prepare(logs);
         using var finished = CancellationTokenSource.CreateLinkedTokenSource(ct);
         using var server = new IngressServer(new IngressRuntimeFolder(folder), owner, new IngressSocketDescriptors(DescriptorOf(http), DescriptorOf(https)), TimeProvider.System, logs);
         var running = server.RunAsync(() => Console.Out.WriteLine(IngressServerProcess.Ready), finished.Token);

@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Client;
-using Gantry.Ingress.Hosting;
 using Gantry.Manager.Audit;
 using Gantry.Manager.Certificates;
 using Gantry.Manager.Control;
@@ -38,8 +37,8 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         // Before anything is created: a second server started by mistake must not leave another data directory and context.
         ControlSocket.Prepare(settings.SocketPath);
         var time = TimeProvider.System;
-        _ = NativeMethods.RaiseOpenFiles();
         using var logs = ServerLoggerFactory.Create();
+        NodeProcess.Prepare(logs);
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
         var keys = KeyStore.In(settings.DataDirectory);
         await using var store = await OpenStoreAsync(time, logs, ct);

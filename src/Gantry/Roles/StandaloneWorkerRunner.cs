@@ -1,4 +1,3 @@
-using Gantry.Ingress.Hosting;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Output;
@@ -24,8 +23,8 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
     public async Task<int> RunAsync(CancellationToken ct)
     {
         var time = TimeProvider.System;
-        _ = NativeMethods.RaiseOpenFiles();
         using var logs = ServerLoggerFactory.Create();
+        NodeProcess.Prepare(logs);
         var log = logs.CreateLogger<StandaloneWorkerRunner>();
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
         using var held = await WorkerSingleInstanceLock.TakeAsync(settings.DataDirectory, EndsWithin, time, ct);

@@ -19,7 +19,7 @@ public sealed class CaRotationTests
         var stack = RandomStack.Named("rotated");
 
         // The one that is away keeps its tasks: what is asked here is the certificates alone.
-        (await GantryAsync(cluster, ct, "cluster", "update", "--down-after", "10m", "--restart-grace", "10m")).Expect(0);
+        (await GantryAsync(cluster, ct, "cluster", "update", "--down-after", "10m")).Expect(0);
         await cluster.Server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 8), ct);
         var (containers, first) = (Ids(cluster), (await CaAsync(cluster, ct)).Fingerprint);
         Assert.All(cluster.Lab.Machines, m => Assert.NotEmpty(m.Engine.Running()));

@@ -38,6 +38,19 @@ public sealed class FirstStartTests(LocalEngine engine)
         }
     }
 
+    /// <summary>After a power loss, a file that was only written is empty.</summary>
+    [Fact]
+    public async Task The_id_of_the_node_is_flushed_to_the_disk()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        string[] tracer = ["strace", "--daemonize", "--follow-forks", "--seccomp-bpf", "--decode-fds=path", "--trace=fsync,fdatasync"];
+
+        await using var server = await ServerProcess.StartAsync(Place with { Tracer = tracer }, ct);
+
+        await server.UntilItsNodeIsReadyAsync(ct);
+        Assert.Matches(@"sync\(\d+<[^>]*/node\.id", server.Log);
+    }
+
     [Fact]
     public async Task A_browser_that_was_given_http_is_sent_on_to_https()
     {

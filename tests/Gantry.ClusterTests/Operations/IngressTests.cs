@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Quic;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Ingress;
@@ -121,6 +123,42 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;
 
         await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", authority, Ct) == "v1", Eventually.Patience, "HTTPS answers", Ct);
+    }
+
+    /// <summary>No package of Debian has libmsquic: put it on <c>LD_LIBRARY_PATH</c> for the second half.</summary>
+    [Fact]
+    public async Task Http3_is_announced_only_where_it_is_answered_also_by_a_new_process()
+    {
+        (await DeployAsync("v1", "tls: internal, ")).Expect(0);
+        using var handler = SecureClient.Trusting((await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output);
+        using var http = new HttpClient(handler);
+        await UntilAsync(HttpVersion.Version20, $"v1 {(QuicConnection.IsSupported ? $"h3=\":{shared.Process.IngressTls.Port}\"; ma=86400" : "")}");
+        if (!QuicConnection.IsSupported)
+            return;
+
+        await UntilAsync(HttpVersion.Version30, "v1 ");
+        var folder = await FolderAsync();
+        var old = ProcessOf(folder);
+        await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
+        await shared.Process.UntilAsync(_ => Task.FromResult(!Directory.Exists($"/proc/{old}")), Eventually.Patience, "the old process has ended", Ct);
+        await UntilAsync(HttpVersion.Version30, "v1 ");
+
+        Task UntilAsync(Version version, string expected) => shared.Process.UntilAsync(async _ => await AskAsync(version) == expected, Eventually.Patience, $"HTTP/{version} answers {expected}", Ct);
+
+        async Task<string?> AskAsync(Version version)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, shared.Process.IngressTls) { Version = version, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+            request.Headers.Host = $"{_stack}.test";
+            try
+            {
+                using var response = await http.SendAsync(request, Ct);
+                return $"{(await response.Content.ReadAsStringAsync(Ct)).TrimEnd()} {(response.Headers.NonValidated.TryGetValues("Alt-Svc", out var announced) ? announced.ToString() : "")}";
+            }
+            catch (HttpRequestException)
+            {
+                return null;
+            }
+        }
     }
 
     [Fact]

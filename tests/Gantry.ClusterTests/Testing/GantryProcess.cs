@@ -22,6 +22,9 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
         }
     }
 
+    /// <summary>A command that becomes the program, which follows its words.</summary>
+    public IReadOnlyList<string> Tracer { get; init; } = [];
+
     public bool HasExited => _process is null or { HasExited: true };
 
     /// <summary>Null: it was never started.</summary>
@@ -46,7 +49,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
     {
         if (!HasExited)
             throw new InvalidOperationException("It runs already.");
-        IReadOnlyList<string> program = [.. host?.Enter ?? [], args[0] == "worker" ? GantryBinary.Worker : GantryBinary.Path, .. args];
+        IReadOnlyList<string> program = [.. host?.Enter ?? [], .. Tracer, args[0] == "worker" ? GantryBinary.Worker : GantryBinary.Path, .. args];
         var start = new ProcessStartInfo(program[0], program.Skip(1))
         {
             RedirectStandardOutput = true,

@@ -8,12 +8,15 @@ namespace Gantry.ClusterTests.Testing;
 internal static class SecureClient
 {
     /// <param name="authority">PEM of the only CA that it trusts.</param>
+    public static SocketsHttpHandler Trusting(string authority) =>
+        new() { UseProxy = false, SslOptions = { CertificateChainPolicy = ClusterCertificateValidator.PolicyOf([X509Certificate2.CreateFromPem(authority)]) } };
+
+    /// <param name="authority">As for <see cref="Trusting"/>.</param>
     /// <returns>The body, or why there is none.</returns>
     public static async Task<string> GetAsync(ServerProcess server, string host, string path, string authority, CancellationToken ct)
     {
-        using var handler = new SocketsHttpHandler { UseProxy = false, ConnectCallback = ConnectAsync };
-        using var trusted = X509Certificate2.CreateFromPem(authority);
-        handler.SslOptions.CertificateChainPolicy = ClusterCertificateValidator.PolicyOf([trusted]);
+        using var handler = Trusting(authority);
+        handler.ConnectCallback = ConnectAsync;
         using var http = new HttpClient(handler);
         try
         {

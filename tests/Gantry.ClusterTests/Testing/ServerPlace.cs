@@ -32,6 +32,9 @@ internal sealed record ServerPlace(DockerEngine Engine, string EngineSocket)
     /// <summary>Further variables of its environment.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
+    /// <inheritdoc cref="GantryProcess.Tracer"/>
+    public IReadOnlyList<string> Tracer { get; init; } = [];
+
     /// <summary>Where a service manager listens; null: nobody does.</summary>
     public string? NotifySocket { get; init; }
 }

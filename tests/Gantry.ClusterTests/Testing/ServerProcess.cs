@@ -29,7 +29,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     private ServerProcess(ServerPlace place)
     {
         _place = place;
-        _process = new GantryProcess(place.Host, place.WorkingDirectory);
+        _process = new GantryProcess(place.Host, place.WorkingDirectory) { Tracer = place.Tracer };
         Api = new ServerApi(SocketPath);
     }
 
@@ -135,7 +135,7 @@ internal sealed class ServerProcess : IAsyncDisposable
             if (_cluster is not null && _place.Host is null)
                 await _cluster.RemoveAllAsync(_place.EngineGoesToo, deadline.Token);
             if (Path.Combine(DataDirectory, "node.id") is var id && File.Exists(id) && RandomId.TryParse((await File.ReadAllTextAsync(id, deadline.Token)).Trim(), out var node))
-                await TaskSecretFiles.RemoveFolderAsync(TaskSecretFiles.FolderOf(new NodeId(node)), deadline.Token);
+                TaskSecretFiles.RemoveFolder(TaskSecretFiles.FolderOf(new NodeId(node)));
         }
         finally
         {

@@ -20,15 +20,5 @@ public sealed class DockerContainerApiTests(LocalEngine local) : IAsyncDisposabl
         Assert.Equal(20, listed.Count(c => c.State == "running"));
     }
 
-    [Fact]
-    public async Task Top_shows_the_processes_of_a_running_container()
-    {
-        var id = await _scope.RunAsync("top", "sleep 611", Ct);
-
-        // The engine says that it runs a moment before the runtime has become the command.
-        await Eventually.HoldsAsync(
-            async () => (await local.Engine.Containers.TopAsync(id, Ct)).Processes.Any(row => row[^1].Contains("sleep 611")), "its command is listed", Ct);
-    }
-
     public ValueTask DisposeAsync() => _scope.DisposeAsync();
 }

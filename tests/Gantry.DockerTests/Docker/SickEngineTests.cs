@@ -25,7 +25,7 @@ public sealed class SickEngineTests
         var stop = await FailsAsync(engine.Containers.StopAsync("web", TimeSpan.FromMilliseconds(200), Ct));
 
         Assert.All([call, events, pull, stop], e => Assert.Equal(EngineFailureReason.DeadlinePassed, e.Failure));
-        Assert.Contains("did not respond within 0.3 s to a request to start container 'web'", call.Message);
+        Assert.Contains("did not respond within 1.2 s to a request to start container 'web'", call.Message);
         Assert.Contains("within 0.45 s to a request to pull image 'web'", pull.Message);
         Assert.Contains("within 0.5 s to a request to stop container 'web'", stop.Message);
     }

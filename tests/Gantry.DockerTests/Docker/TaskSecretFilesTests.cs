@@ -28,7 +28,7 @@ public sealed class TaskSecretFilesTests
             var mounted = await files.MountAsync(task, () => throw new InvalidOperationException("It is no template."), ct);
 
             Assert.Equal(fileSystem, await HostTool.RunAsync(ct, "stat", "-f", "-c", "%T", Assert.Single(mounted.Mounts).Source!));
-            await TaskSecretFiles.RemoveFolderAsync(folder, ct);
+            TaskSecretFiles.RemoveFolder(folder);
             Assert.Empty(Directory.GetFileSystemEntries(run));
         }
         finally

@@ -156,7 +156,7 @@ internal sealed class WorkerNode : IAsyncDisposable
     {
         Engine.ComeUp();
         Engine.Gate.Resume();
-        await TaskSecretFiles.RemoveFolderAsync(_files, CancellationToken.None);
+        TaskSecretFiles.RemoveFolder(_files);
         Engine.Gate.Fault = _ => null;
         Engine.Gate.Duration = _ => TimeSpan.Zero;
         await _stop.CancelAsync();

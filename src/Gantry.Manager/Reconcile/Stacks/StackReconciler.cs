@@ -117,17 +117,21 @@ internal static class StackReconciler
             // A network of another stack that this one shares keeps its owner's spec.
             if (spec.External && known is { Stack: { } owner } && owner != stack)
                 continue;
-            var subnets = known?.Subnets ?? new Dictionary<NodeId, string>();
-            var network = new Network(spec.External ? null : stack, spec, subnets);
-            if (spec.EnableIpv6 && known is not null && known.Spec.Ipv6Subnet == spec.Ipv6Subnet)
-                network = network with { Ipv6Blocks = known.Ipv6Blocks };
-            tx.Put(spec.HasOneSubnet && known is not null ? network with { Blocks = known.Blocks } : network);
+            var network = new Network(spec.External ? null : stack, spec, new Dictionary<NodeId, string>());
+            tx.Put(known is null ? network : WithAddressesOf(known, network));
         }
 
         var named = specs.Select(s => s.Name).ToHashSet();
         foreach (var gone in tx.State.NetworksOf(stack).Where(n => !named.Contains(n.Name)).ToList().TakeWhile(_ => !tx.IsFull))
             tx.Put(gone with { IsRemoved = true });
     }
+
+    private static Network WithAddressesOf(Network known, Network network) => network with
+    {
+        Subnets = known.Subnets,
+        Blocks = network.Spec.HasOneSubnet ? known.Blocks : network.Blocks,
+        Ipv6Blocks = network.Spec.EnableIpv6 && network.Spec.Ipv6Subnet == known.Spec.Ipv6Subnet ? known.Ipv6Blocks : network.Ipv6Blocks,
+    };
 
     private static void DeriveVolumes(Transaction tx, string stack, IReadOnlyList<VolumeSpec> specs)
     {

@@ -83,10 +83,16 @@ internal sealed partial class MeshReconciler(
         }
         catch (NetworkingException failure)
         {
-            joined(_link = null);
+            // One check that fails may be a tool that timed out on a busy machine, whose connections are fine.
+            if (_problem is not null || mesh != _applied)
+            {
+                joined(_link = null);
+                _applied = null;
+            }
+
             if (_problem != failure.Message)
                 LogFailed(failure.Message);
-            (_applied, _problem) = (null, failure.Message);
+            _problem = failure.Message;
         }
     }
 

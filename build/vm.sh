@@ -1,0 +1,40 @@
+# Sourced by ./dev: Gantry on two emulated machines that boot Debian as users have it, with what the other tests do without: systemd,
+# cgroup v2, AppArmor, swap, WireGuard in the kernel, NFS and CIFS. The system stays in $state/vm; remove it to get its newest packages.
+
+vm_release=trixie
+vm_packages=(
+  systemd-sysv dbus udev kmod linux-image-amd64 apparmor docker.io docker-cli
+  nftables iptables iproute2 wireguard-tools ca-certificates tzdata libsqlite3-0
+  openssh-server nfs-kernel-server samba procps curl
+)
+
+test_vm() {
+  [ "$(id -u)" = 0 ] || die "Virtual machines need root."
+  prepare
+  install mmdebstrap qemu-system-x86 qemu-utils=qemu-img e2fsprogs=mke2fs openssh-client=ssh
+  [ -n "${GANTRY_PACKAGES:-}" ] || { publish "$packages"; use_packages; }
+  make_root "$state/vm/root" "$vm_release" "${vm_packages[@]}"
+  [ "$state/vm/disk" -nt "$state/vm/root/packages" ] || make_vm_disk "$state/vm"
+  # A network and processes of their own: the ports are free, and the machines end with the test.
+  unshare --net --pid --fork --kill-child --mount-proc tests/virtual-machines.sh "$state/vm" "$GANTRY_PACKAGES" "$@"
+}
+
+make_vm_disk() {
+  local folder="$1" root="$1/root"
+  rm -f "$folder/key" "$folder/disk"
+  ssh-keygen -q -t ed25519 -N '' -f "$folder/key"
+  command install -D -m 600 "$folder/key" "$root/root/.ssh/id_ed25519"
+  command install -D -m 600 "$folder/key.pub" "$root/root/.ssh/authorized_keys"
+  # The last byte of a machine's hardware address is its number.
+  for number in 1 2; do
+    printf '[Match]\nMACAddress=52:54:00:00:00:0%s\n[Network]\nAddress=10.98.0.%s/24\nGateway=10.98.0.254\n' $number $number >"$root/etc/systemd/network/$number.network"
+  done
+  echo '/dev/vda / ext4 defaults 0 0' >"$root/etc/fstab"
+  rm -f "$root/etc/hostname"
+  : >"$root/etc/resolv.conf"
+  chroot "$root" systemctl -q enable systemd-networkd
+  chroot "$root" systemctl -q disable nfs-server smbd nmbd
+  : >"$root/etc/machine-id"
+  mke2fs -q -t ext4 -d "$root" "$folder/disk.new" 4G >/dev/null
+  mv "$folder/disk.new" "$folder/disk"
+}

@@ -1,0 +1,87 @@
+using System.Net;
+using System.Net.Quic;
+using System.Net.Sockets;
+using Gantry.Model.Ingress;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Ingress.Hosting;
+
+/// <summary>
+/// HTTP/3 on the UDP port with the number of the HTTPS one, on nodes that have the library libmsquic. That cannot take over a socket, and
+/// two processes on one port would get each other's packets: so a new process waits for the old one, and clients use TCP meanwhile.
+/// </summary>
+internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFolder folder, TimeProvider time, ILogger log)
+{
+    /// <summary>How long open requests may go on once another process waits for the port.</summary>
+    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan RetryPeriod = TimeSpan.FromMilliseconds(250);
+
+    private readonly string _altSvc = $"h3=\":{address.Port}\"; ma=86400";
+    private volatile bool _isListening;
+
+    /// <param name="https">The descriptor of the listening TCP socket.</param>
+    /// <returns>Null without one, or without the library.</returns>
+    public static Http3Listener? Beside(ulong? https, IngressRuntimeFolder folder, TimeProvider time, ILogger log)
+    {
+        if (https is not { } descriptor || !QuicListener.IsSupported)
+            return null;
+        using var socket = new Socket(new SafeSocketHandle((nint)descriptor, ownsHandle: false));
+        return new Http3Listener((IPEndPoint)socket.LocalEndPoint!, folder, time, log);
+    }
+
+    /// <summary>Tells clients that came over TLS that they may use HTTP/3 (RFC 9114 3.1.1).</summary>
+    public RequestDelegate Announcing(RequestDelegate answer) => http =>
+    {
+        if (_isListening && http.Request.IsHttps)
+            http.Response.Headers.AltSvc = _altSvc;
+        return answer(http);
+    };
+
+    /// <param name="create">Returns the server for an address, not started.</param>
+    public async Task RunAsync(Func<IPEndPoint, WebApplication> create, CancellationToken finished)
+    {
+        await using var turn = await TakeTurnAsync(finished);
+        if (turn is null)
+            return;
+        await using var server = create(address);
+        try
+        {
+            await server.StartAsync(CancellationToken.None);
+        }
+        catch (Exception refused) when (refused is IOException or SocketException)
+        {
+            LogNotListening(log, address, refused.Message);
+            return;
+        }
+
+        _isListening = true;
+        await Task.Delay(Timeout.InfiniteTimeSpan, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _isListening = false;
+        using var patience = new CancellationTokenSource(Drain, time);
+        await server.StopAsync(patience.Token);
+    }
+
+    /// <returns>Null if this process was finished first.</returns>
+    private async Task<FileStream?> TakeTurnAsync(CancellationToken finished)
+    {
+        while (!finished.IsCancellationRequested)
+        {
+            try
+            {
+                return new FileStream(folder.Http3Lock, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            }
+            catch (IOException)
+            {
+                await Task.Delay(RetryPeriod, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        return null;
+    }
+
+    [LoggerMessage(LogLevel.Warning, "HTTP/3 is off: cannot listen on UDP {Address}: {Reason}")]
+    private static partial void LogNotListening(ILogger log, IPEndPoint address, string reason);
+}

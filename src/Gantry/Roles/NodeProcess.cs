@@ -1,0 +1,18 @@
+using Gantry.Ingress.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Roles;
+
+/// <summary>What server, worker and ingress ask of the kernel before they read a key or accept a connection.</summary>
+internal static partial class NodeProcess
+{
+    public static void Prepare(ILoggerFactory logs)
+    {
+        _ = NativeMethods.RaiseOpenFiles();
+        if (!NativeMethods.AvoidSwap())
+            LogMaySwap(logs.CreateLogger(typeof(NodeProcess).FullName ?? ""));
+    }
+
+    [LoggerMessage(LogLevel.Warning, "This machine has swap, and secrets in Gantry's memory may be written to it. Give the process the capability IPC_LOCK")]
+    private static partial void LogMaySwap(ILogger log);
+}

@@ -1,0 +1,160 @@
+#!/usr/bin/env bash
+# What a user does on two machines of their own. Run by `./dev test-vm`, in a network namespace that has nothing else.
+# $1: the folder with the system's disk, its root and its SSH key   $2: the folder with the published packages
+set -euo pipefail
+system="$1" packages="$2"
+work="$(mktemp -d)"
+trap 'rm -rf "$work"' EXIT
+
+boot() {
+  local number="$1"
+  ip tuntap add "tap$number" mode tap
+  ip link set "tap$number" master lan up
+  qemu-img create -q -f qcow2 -F raw -b "$system/disk" "$work/disk$number"
+  qemu-system-x86_64 -machine q35 -accel tcg -cpu Nehalem -smp 1 -m 2G -nodefaults -display none -serial "file:$system/console$number.log" \
+    -kernel "$system/root/vmlinuz" -initrd "$system/root/initrd.img" -append "root=/dev/vda rw console=ttyS0 quiet mitigations=off systemd.hostname=vm$number" \
+    -drive "file=$work/disk$number,if=virtio,cache=unsafe" -device virtio-rng-pci \
+    -netdev "tap,id=lan,ifname=tap$number,script=no,downscript=no" -device "virtio-net-pci,netdev=lan,mac=52:54:00:00:00:0$number" &
+}
+
+# on NUMBER SCRIPT
+on() {
+  ssh -i "$system/key" -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=error -o ConnectTimeout=60 -o ServerAliveInterval=20 \
+    -o ControlMaster=auto -o ControlPersist=600 -o "ControlPath=$work/ssh$1" "root@10.98.0.$1" "set -eo pipefail; $2"
+}
+
+# eventually NUMBER SCRIPT: emulated machines are some ten times slower than real ones.
+eventually() {
+  local end=$((SECONDS + 400))
+  until on "$@" >"$work/said" 2>&1; do
+    [ $SECONDS -lt $end ] || { echo "Never true on vm$1: $2"; cat "$work/said"; return 1; }
+    sleep 2
+  done
+}
+
+the_machines_boot() {
+  for number in 1 2; do eventually $number 'docker version'; done
+  docker save busybox:1.36 | on 1 'docker load -q'
+  for number in 1 2; do on $number 'fallocate -l 256M /swap; chmod 600 /swap; mkswap -q /swap; swapon /swap'; done
+}
+
+the_package_runs_a_server_under_systemd() {
+  on 1 'cat >gantry.deb; dpkg -i gantry.deb; systemctl enable --now gantry' <"$packages"/gantry_*_amd64.deb
+  eventually 1 'gantry node ls | grep Ready'
+  on 1 'gantry doctor; gantry cluster update --suspect-after 30s --down-after 60s'
+}
+
+a_machine_is_added_over_ssh() {
+  on 1 "gantry node add root@10.98.0.2 --host-key $(on 2 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub' | cut -d' ' -f2)"
+  eventually 2 'systemctl is-active gantry-worker; ip link show type wireguard | grep gantry'
+}
+
+nfs_and_cifs_volumes_are_the_same_on_both_nodes() {
+  on 1 'mkdir -m 777 /srv/nfs /srv/cifs
+    echo "/srv/nfs 10.98.0.0/24(rw,no_root_squash,no_subtree_check)" >/etc/exports
+    printf "[global]\nmap to guest = bad user\n[share]\npath = /srv/cifs\nguest ok = yes\nread only = no\n" >/etc/samba/smb.conf
+    systemctl start nfs-server smbd'
+  on 1 'cat >compose.yaml' <<'FILE'
+services:
+  web:
+    image: busybox:1.36
+    init: true
+    command: [sh, -ec, 'echo $$NODE >/tmp/index.html; touch /nfs/$$NODE /cifs/$$NODE; exec httpd -f -p 8080 -h /tmp']
+    environment: {NODE: "{{.Node.Hostname}}"}
+    ports: ["8080:8080"]
+    volumes: ["nfs:/nfs", "cifs:/cifs"]
+    secrets: [{source: password, uid: "7", mode: 0400}]
+    mem_limit: 64m
+    deploy: {mode: global}
+    x-gantry: {ingress: {host: shop.test, port: 8080}}
+networks:
+  default: {enable_ipv6: true}
+secrets:
+  password: {external: true}
+volumes:
+  nfs: {driver_opts: {type: nfs, o: "addr=10.98.0.1,nfsvers=4", device: ":/srv/nfs"}}
+  cifs: {driver_opts: {type: cifs, o: "addr=10.98.0.1,guest,vers=3.0", device: //10.98.0.1/share}}
+FILE
+  on 1 'gantry secret set password --generate 32; gantry deploy -f compose.yaml shop --yes'
+  for number in 1 2; do eventually $number 'test "$(docker exec $(docker ps -q) sh -c "ls /nfs; ls /cifs" | xargs)" = "vm1 vm2 vm1 vm2"'; done
+}
+
+both_replicas_answer_on_both_nodes() {
+  local number ask
+  for number in 1 2; do
+    for ask in 'curl -fsSm 20 http://127.0.0.1:8080/' 'curl -fsSm 20 -H "Host: shop.test" http://127.0.0.1/' \
+      'docker exec $(docker ps -qf name=shop-web) wget -qO- http://web:8080/' \
+      'docker exec $(docker ps -qf name=shop-web) sh -c "wget -qO- http://[\$(nslookup -type=aaaa web | tail -n 2 | grep -o fd.*)]:8080/"'; do
+      eventually $number "test \"\$(for _ in 1 2 3 4; do $ask; done | sort -u | xargs)\" = 'vm1 vm2'"
+    done
+  done
+  on 1 'gantry network check'
+}
+
+usage_is_read_from_cgroup_v2() {
+  eventually 1 'gantry stats --no-stream | grep -E "^shop_web +2 .* [0-9.]*[1-9][0-9.]*[KM]iB "'
+}
+
+# The kernel swaps whatever it can. The secret is read only afterwards: on its way here it passes the memory of other programs.
+the_secret_is_neither_on_disk_nor_in_swap() {
+  local number secret
+  for number in 1 2; do
+    on $number 'echo 2G >/sys/fs/cgroup/memory.reclaim 2>/dev/null || true; sync; awk "NR == 2 && \$4 > 0" /proc/swaps | grep swap'
+    cp "$work/disk$number" "$work/copy$number"
+  done
+  secret="$(on 1 'docker exec -u 7 $(docker ps -qf name=shop-web) cat /run/secrets/password')"
+  test ${#secret} -ge 32
+  # In UTF-8 and in UTF-16.
+  if LC_ALL=C grep -l -a -P "$(sed 's/./\\Q&\\E\\x00?/g' <<<"$secret")" "$work"/copy?; then return 1; fi
+}
+
+an_upgrade_restarts_no_container() {
+  local before
+  before="$(on 1 'docker ps -q')"
+  on 1 'dpkg -i gantry.deb'
+  both_replicas_answer_on_both_nodes
+  test "$(on 1 'docker ps -q')" = "$before"
+}
+
+a_node_comes_back_after_a_reboot() {
+  local boot
+  boot="$(on 2 'cat /proc/sys/kernel/random/boot_id')"
+  on 2 'systemctl reboot' || true
+  eventually 2 "test \$(cat /proc/sys/kernel/random/boot_id) != $boot"
+  both_replicas_answer_on_both_nodes
+}
+
+# With the command of README.md.
+the_container_image_takes_over_the_server() {
+  on 1 'dpkg -r gantry; docker load -q' <"$packages/gantry-image.tar.gz"
+  on 1 "$(sed -n '/^docker run -d --name gantry/,/^```/p' README.md | grep -v '```')"
+  on 1 'printf "#!/bin/sh\nexec docker exec -i gantry gantry \"\$@\"\n" >/usr/local/bin/gantry; chmod +x /usr/local/bin/gantry'
+  eventually 1 'test $(gantry node ls | grep -c Ready) = 2'
+  on 1 'gantry secret set password --generate 32'
+  both_replicas_answer_on_both_nodes
+  on 1 'gantry health'
+}
+
+step() {
+  echo "== $* (after $SECONDS s)"
+  "$@"
+}
+
+ip link set lo up
+ip link add lan up type bridge
+ip address add 10.98.0.254/24 dev lan
+boot 1
+boot 2
+step the_machines_boot
+step the_package_runs_a_server_under_systemd
+step a_machine_is_added_over_ssh
+step nfs_and_cifs_volumes_are_the_same_on_both_nodes
+step both_replicas_answer_on_both_nodes
+step usage_is_read_from_cgroup_v2
+step the_secret_is_neither_on_disk_nor_in_swap
+step an_upgrade_restarts_no_container
+step a_node_comes_back_after_a_reboot
+step the_container_image_takes_over_the_server
+step usage_is_read_from_cgroup_v2
+step the_secret_is_neither_on_disk_nor_in_swap
+echo "All holds, after $SECONDS s."
