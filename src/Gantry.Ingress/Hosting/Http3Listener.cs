@@ -19,7 +19,7 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
 
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromMilliseconds(250);
 
-    private readonly string _altSvc = $"h3=\":{address.Port}\"; ma=86400";
+    private readonly string _altSvc = $"h3=\":{address.Port}\"";
     private volatile bool _isListening;
 
     /// <param name="https">The descriptor of the listening TCP socket.</param>

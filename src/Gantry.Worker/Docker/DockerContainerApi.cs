@@ -105,12 +105,4 @@ internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContain
         await foreach (var frame in new OutputFrameReader(stream, stream.Broken).ReadAsync(tty, ct))
             yield return frame;
     }
-
-    /// <summary>
-    /// Lists the processes in a running container. Not part of <see cref="IEngineContainerApi"/>, because the simulated
-    /// engine has none.
-    /// </summary>
-    public Task<ContainerProcesses> TopAsync(string container, CancellationToken ct) => http.SendAsync(
-        new EngineCallDescription("list the processes of container", container), HttpMethod.Get,
-        EngineApiPath.Of("containers", container, "top"), body: null, DockerJsonContext.Default.ContainerProcesses, ct);
 }

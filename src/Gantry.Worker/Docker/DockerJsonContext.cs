@@ -15,7 +15,6 @@ namespace Gantry.Worker.Docker;
 [JsonSerializable(typeof(CreateContainerResponse))]
 [JsonSerializable(typeof(ContainerDetails))]
 [JsonSerializable(typeof(ContainerExit))]
-[JsonSerializable(typeof(ContainerProcesses))]
 [JsonSerializable(typeof(List<ContainerSummary>), TypeInfoPropertyName = "ContainerSummaries")]
 [JsonSerializable(typeof(CreateExecRequest))]
 [JsonSerializable(typeof(StartExecRequest))]

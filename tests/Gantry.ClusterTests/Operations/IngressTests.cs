@@ -130,9 +130,8 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task Http3_is_announced_only_where_it_is_answered_also_by_a_new_process()
     {
         (await DeployAsync("v1", "tls: internal, ")).Expect(0);
-        using var handler = SecureClient.Trusting((await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output);
-        using var http = new HttpClient(handler);
-        await UntilAsync(HttpVersion.Version20, $"v1 {(QuicConnection.IsSupported ? $"h3=\":{shared.Process.IngressTls.Port}\"; ma=86400" : "")}");
+        var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;
+        await UntilAsync(HttpVersion.Version20, $"v1 {(QuicConnection.IsSupported ? $"h3=\":{shared.Process.IngressTls.Port}\"" : "")}");
         if (!QuicConnection.IsSupported)
             return;
 
@@ -145,8 +144,11 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
         Task UntilAsync(Version version, string expected) => shared.Process.UntilAsync(async _ => await AskAsync(version) == expected, Eventually.Patience, $"HTTP/{version} answers {expected}", Ct);
 
+        // A client of its own each time: one that was refused once does not try HTTP/3 again for minutes.
         async Task<string?> AskAsync(Version version)
         {
+            using var handler = SecureClient.Trusting(authority);
+            using var http = new HttpClient(handler);
             using var request = new HttpRequestMessage(HttpMethod.Get, shared.Process.IngressTls) { Version = version, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
             request.Headers.Host = $"{_stack}.test";
             try

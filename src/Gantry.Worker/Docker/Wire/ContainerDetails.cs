@@ -166,13 +166,3 @@ internal sealed record NetworkSettings
 /// <summary>Exit of a container's process.</summary>
 /// <param name="Error">Set when the engine could not wait.</param>
 internal sealed record ContainerExit([property: JsonPropertyName("StatusCode")] int ExitCode, EngineError? Error = null);
-
-/// <summary>The processes of a container as listed by <c>ps</c>, one row each.</summary>
-internal sealed record ContainerProcesses
-{
-    [AllowNull]
-    public IReadOnlyList<string> Titles { get; init => field = value ?? []; } = [];
-
-    [AllowNull]
-    public IReadOnlyList<IReadOnlyList<string>> Processes { get; init => field = value ?? []; } = [];
-}
