@@ -48,6 +48,7 @@ internal static class NftablesScriptBuilder
             wanted.Virtual.Write(script, SetVirtualMark);
         wanted.Mesh?.Write(script, SetMark);
         WriteHooks(script, wanted);
+        WriteEngineRules(script, wanted);
         WriteRefusals(script, routes.Where(range => range.First.Backends.Count == 0));
         Line(script, "}");
         return script.ToString();
@@ -207,6 +208,26 @@ internal static class NftablesScriptBuilder
         Line(script, "  }");
     }
 
+    // The engine has such rules too. A firewall that is reloaded removes them until the engine restarts: its containers would be open
+    // to each other, and offline. The mesh has an isolation of its own.
+    private static void WriteEngineRules(StringBuilder script, DesiredNftablesRuleset wanted)
+    {
+        if (wanted.Bridges.Count == 0)
+            return;
+        Line(script, "  chain isolation {");
+        Line(script, "    type filter hook forward priority -5; policy accept;");
+        Line(script, "    ct state != new accept");
+        Line(script, "    ct status dnat accept");
+        foreach (var subnet in SortedSubnets([.. wanted.Bridges.Where(b => b.IsIsolated && wanted.Mesh is null).Select(b => b.Subnet)]))
+            Line(script, $"    ip daddr {subnet} ip saddr != {subnet} drop");
+        Line(script, "  }");
+        WriteSet(script, "masqueraded", "ipv4_addr; flags interval; auto-merge", SortedSubnets([.. wanted.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet)]));
+        Line(script, "  chain outbound {");
+        Line(script, "    type nat hook postrouting priority 110; policy accept;");
+        Line(script, "    ip saddr @masqueraded ip daddr != @container_subnets ip daddr < 224.0.0.0 masquerade");
+        Line(script, "  }");
+    }
+
     private static void WriteRefusals(StringBuilder script, IEnumerable<(PortRoute First, int Last)> routes)
     {
         Line(script, "  chain refuse {");
@@ -253,12 +274,29 @@ internal sealed record DesiredNftablesRuleset(IReadOnlyList<PortRoute> Routes, I
     /// <summary>Null when there are no other nodes, or none can be reached.</summary>
     public MeshFirewallRules? Mesh { get; init; }
 
+    public IReadOnlyList<BridgeSubnet> Bridges { get; init; } = [];
+
     public DesiredIpv6Networks Ipv6 { get; init; } = new([], null);
 
     public bool IsEmpty => Routes.Count == 0 && ContainerSubnets.Count == 0;
 
     /// <summary>All containers to which new connections may be led.</summary>
     public IEnumerable<IPAddress> Backends => Routes.SelectMany(r => r.Backends).Select(b => b.Address).Concat(Virtual.All.SelectMany(v => v.Backends));
+}
+
+/// <summary>The subnet of a bridge that Gantry has created on this node, with what its <c>driver_opts</c> ask of the engine.</summary>
+internal sealed record BridgeSubnet(IPNetwork Subnet, bool IsIsolated, bool IsMasqueraded)
+{
+    private const string Option = "com.docker.network.bridge.";
+
+    public static IReadOnlyList<BridgeSubnet> Of(IReadOnlyList<AssignedNetwork> networks) =>
+    [
+        .. from network in networks
+           where network is { Spec.SpansNodes: true, Subnet: not null }
+           let mode = network.Spec.Options.GetValueOrDefault($"{Option}gateway_mode_ipv4")
+           let isOff = network.Spec.Options.GetValueOrDefault($"{Option}enable_ip_masquerade")?.ToUpperInvariant() is "FALSE" or "F" or "0"
+           select new BridgeSubnet(IPNetwork.Parse(network.Subnet ?? ""), IsIsolated: mode is not ("routed" or "nat-unprotected"), IsMasqueraded: mode != "routed" && !isOff),
+    ];
 }
 
 /// <summary>A published port of this node and its backends.</summary>

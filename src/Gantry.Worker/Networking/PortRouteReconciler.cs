@@ -121,7 +121,8 @@ internal sealed partial class PortRouteReconciler
     private static (DesiredNftablesRuleset Wanted, IReadOnlyList<string> Bridges) Made(DesiredNftablesRuleset assigned)
     {
         var connected = LocalBridges.In(assigned.ContainerSubnets);
-        var wanted = assigned with { ContainerSubnets = [.. assigned.ContainerSubnets.Where(s => connected.Any(c => s.Contains(c.Range.BaseAddress)))] };
+        List<IPNetwork> made = [.. assigned.ContainerSubnets.Where(s => connected.Any(c => s.Contains(c.Range.BaseAddress)))];
+        var wanted = assigned with { ContainerSubnets = made, Bridges = [.. assigned.Bridges.Where(b => made.Contains(b.Subnet))] };
 
         // Published ports answer on loopback, also where a container of another node answers.
         var meshed = assigned.Mesh is { } mesh ? [mesh.Interface] : Array.Empty<string>();

@@ -227,6 +227,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 Mesh = mesh is null ? null : MeshFirewallRules.Of(mesh, known.Networks, known.Clients),
                 Virtual = ServiceVirtualAddresses.Of(known.Networks, known.Clients, mesh),
                 Closed = InternalNetworkSubnets.Of(known.Networks, known.Clients),
+                Bridges = BridgeSubnet.Of(known.Networks),
                 Ipv6 = DesiredIpv6Networks.Of(known.Networks, known.Clients, mesh),
             },
         };
