@@ -89,10 +89,9 @@ internal static class RolloutReconciler
     private static void Advance(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
     {
         var most = service.Release.Strategy == ReleaseStrategy.BlueGreen ? int.MaxValue : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.MostOut(service));
-        var mayBegin = IsDelayOver(context, service, slots);
-        List<SlotTasks> underWay = [];
+        var (underWay, mayBegin) = (0, IsDelayOver(context, service, slots));
         var hasWorked = HasWorked(context, service, slots);
-        foreach (var slot in slots.TakeWhile(_ => underWay.Count < most && !context.Tx.IsFull))
+        foreach (var slot in slots.TakeWhile(_ => underWay < most && !context.Tx.IsFull))
         {
             var next = slot.Current(service.Revision);
             if (slot.Old(service.Revision) is { } old)
@@ -106,28 +105,8 @@ internal static class RolloutReconciler
             }
 
             // The next slot waits for the new task of this one.
-            underWay.Add(slot);
+            underWay++;
         }
-
-        if (underWay.Count == most)
-            PrepareNext(context, service, underWay, slots);
-    }
-
-    /// <summary>
-    /// Once the new tasks of one step may start, those of the next step get their images and containers. Only where old tasks stop
-    /// first: elsewhere a task that is prepared would start.
-    /// </summary>
-    private static void PrepareNext(ReconcileContext context, Service service, List<SlotTasks> underWay, IReadOnlyList<SlotTasks> slots)
-    {
-        if (context.IsPlan || service.UpdatePolicy.Delay > TimeSpan.Zero || StartFirstPolicy.StartsFirst(service) || SidecarReconciler.IsOne(service)
-            || !underWay.TrueForAll(s => s.Current(service.Revision) is { Desired: DesiredTaskState.Running }))
-        {
-            return;
-        }
-
-        var next = slots.SkipWhile(s => s != underWay[^1]).Skip(1).Where(s => s.Old(service.Revision) is not null).Take(underWay.Count);
-        foreach (var slot in next.Where(s => s.Newest?.Revision != service.Revision && s.Current(service.Revision) is null).TakeWhile(_ => !context.Tx.IsFull))
-            context.MakeTask(service, slot, DesiredTaskState.Ready);
     }
 
     /// <summary>
