@@ -59,7 +59,7 @@ services:
   web:
     image: busybox:1.36
     init: true
-    command: [sh, -ec, 'echo $$NODE >/tmp/index.html; touch /nfs/$$NODE /cifs/$$NODE; exec httpd -f -p 8080 -h /tmp']
+    command: [sh, -ec, 'echo $$NODE >/tmp/index.html; echo >/nfs/$$NODE; echo >/cifs/$$NODE; exec httpd -f -p 8080 -h /tmp']
     environment: {NODE: "{{.Node.Hostname}}"}
     ports: ["8080:8080"]
     volumes: ["nfs:/nfs", "cifs:/cifs"]
@@ -88,7 +88,7 @@ both_replicas_answer_on_both_nodes() {
       eventually $number "test \"\$(for _ in 1 2 3 4; do $ask; done | sort -u | xargs)\" = 'vm1 vm2'"
     done
   done
-  on 1 'gantry network check'
+  eventually 1 'gantry network check'
 }
 
 usage_is_read_from_cgroup_v2() {
@@ -104,9 +104,12 @@ the_secret_is_neither_on_disk_nor_in_swap() {
   done
   secret="$(on 1 'docker exec -u 7 $(docker ps -qf name=shop-web) cat /run/secrets/password')"
   test ${#secret} -ge 32
-  # In UTF-8 and in UTF-16.
-  if LC_ALL=C grep -l -a -P "$(sed 's/./\\Q&\\E\\x00?/g' <<<"$secret")" "$work"/copy?; then return 1; fi
+  is_on_disk shop.test
+  if is_on_disk "$secret"; then return 1; fi
 }
+
+# In UTF-8 or in UTF-16.
+is_on_disk() { LC_ALL=C grep -l -a -P "$(sed 's/./\\Q&\\E\\x00?/g' <<<"$1")" "$work"/copy?; }
 
 an_upgrade_restarts_no_container() {
   local before

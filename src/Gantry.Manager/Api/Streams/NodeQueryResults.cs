@@ -96,6 +96,10 @@ internal static class NetworkConsistencyCheck
     {
         var reachable = node.Peers.Where(p => p.RoundTripMilliseconds is not null).Select(p => p.Node).Append(node.Node).ToHashSet();
         var running = nodes.Where(n => reachable.Contains(n.Node)).SelectMany(n => n.Containers).Select(c => c.Address).ToHashSet();
+
+        // Of a node that did not respond, the manager's record is all that is known.
+        var silent = reachable.Except(nodes.Select(n => n.Node)).Select(state.FindNode).OfType<Node>();
+        running.UnionWith(silent.SelectMany(n => state.TasksOn(n.Id)).SelectMany(t => t.Observed.Addresses).Select(a => a.Address));
         var own = node.Containers.Select(c => c.Address).ToHashSet();
         foreach (var answer in node.Services)
         {

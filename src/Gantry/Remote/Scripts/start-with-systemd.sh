@@ -4,7 +4,7 @@ set -eu
 umask 077
 IFS= read -r token
 
-mkdir -p /etc/gantry
+install -d -m 755 /etc/gantry
 {
   echo "GANTRY_JOIN=$1"
   echo "GANTRY_TOKEN=$token"

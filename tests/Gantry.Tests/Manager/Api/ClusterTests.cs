@@ -79,7 +79,7 @@ public sealed class ClusterTests
     [InlineData("""{"heartbeatEvery":"00:00:00.05"}""", "The heartbeat interval must be from 100 ms to 1 min, not 50 ms.")]
     [InlineData("""{"heartbeatEvery":"00:00:02"}""", "The time without a heartbeat before a node is marked as suspected must be at least two heartbeat intervals (4 s), not 3 s.")]
     [InlineData("""{"downAfter":"00:00:03"}""", "The time without a heartbeat before a node is marked as down must be longer than the time before it is marked as suspected (3 s) and at most one day, not 3 s.")]
-    [InlineData("""{"downAfter":"00:00:20"}""", "The grace period after a manager restart must be at least as long as the time before a node is marked as down (20 s) and at most one day, not 15 s.")]
+    [InlineData("""{"downAfter":"00:00:20","restartGrace":"00:00:15"}""", "The grace period after a manager restart must be at least as long as the time before a node is marked as down (20 s) and at most one day, not 15 s.")]
     [InlineData("""{"rebalance":"always"}""", "The rebalancing mode must be manual or auto.")]
     [InlineData("""{"nodeCertificateLife":"00:59:59"}""", "The lifetime of node certificates must be from 1 hour to 825 days.")]
     [InlineData("""{"nodeCertificateLife":"825.00:00:01"}""", "The lifetime of node certificates must be from 1 hour to 825 days.")]

@@ -1,0 +1,32 @@
+using Gantry.Manager.Api.Streams;
+using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
+using Gantry.Tests.Manager.Control;
+
+namespace Gantry.Tests.Manager.Api;
+
+public sealed class NetworkConsistencyCheckTests
+{
+    private const string Network = "shop_default";
+    private const string Address = "10.128.64.2";
+
+    [Fact]
+    public async Task A_name_may_lead_to_a_node_that_is_reached_but_too_busy_to_respond()
+    {
+        await using var rig = await ChangeRig.OpenAsync();
+        await rig.AddNodeAsync("busy", new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 64, 1L << 36, 1L << 38));
+        await rig.DeployAsync(new StackSpec("shop", [new ServiceSpec("web", new ContainerSpec("web:1") { Networks = [new NetworkAttachment(Network, [])] })], [new NetworkSpec(Network)], []));
+        var task = Assert.Single(rig.State.TasksOn(rig.State.FindNode("busy")!.Id));
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(task with { Observed = task.Observed with { State = TaskState.Running, Addresses = [new TaskAddress(Network, Address)] } }), TestContext.Current.CancellationToken);
+
+        Assert.Empty(NetworkConsistencyCheck.Of(rig.State, [StatusWith([Address])]));
+        Assert.Single(NetworkConsistencyCheck.Of(rig.State, [StatusWith([])]));
+    }
+
+    private static NodeNetworkStatus StatusWith(IReadOnlyList<string> names) =>
+        new([new MeshPeer("busy", null, null, 0, 0, RoundTripMilliseconds: 1, 1420)], [new ServiceEndpointStatus(Network, "shop_web", names, null, [])], []) { Node = "asker" };
+}
