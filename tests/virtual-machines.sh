@@ -27,9 +27,14 @@ on() {
 eventually() {
   local end=$((SECONDS + 400))
   until on "$@" >"$work/said" 2>&1; do
-    [ $SECONDS -lt $end ] || { echo "Never true on vm$1: $2"; cat "$work/said"; return 1; }
+    [ $SECONDS -lt $end ] || { echo "Never true on vm$1: $2"; cat "$work/said"; tell; return 1; }
     sleep 2
   done
+}
+
+tell() {
+  on 1 'gantry ps; gantry logs shop_web' || true
+  for number in 1 2; do on $number 'journalctl --no-pager -n 20 -u "gantry*"; docker logs --tail 20 gantry' || true; done
 }
 
 the_machines_boot() {
@@ -59,7 +64,7 @@ services:
   web:
     image: busybox:1.36
     init: true
-    command: [sh, -ec, 'echo $$NODE >/tmp/index.html; echo >/nfs/$$NODE; echo >/cifs/$$NODE; exec httpd -f -p 8080 -h /tmp']
+    command: [sh, -ec, 'echo $$NODE >/tmp/index.html; mkdir -p /nfs/$$NODE /cifs/$$NODE; exec httpd -f -p 8080 -h /tmp']
     environment: {NODE: "{{.Node.Hostname}}"}
     ports: ["8080:8080"]
     volumes: ["nfs:/nfs", "cifs:/cifs"]

@@ -169,6 +169,8 @@ internal sealed class PageBrowser : IAsyncDisposable
             throw new TimeoutException($"{name} is not at rest: {await Page.EvaluateAsync<string>(Unrest)}", never);
         }
 
-        await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png") });
+
+        // Without the messages of earlier steps, which would cover a part of the page.
+        await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png"), Style = ".mud-snackbar { display: none; }" });
     }
 }
