@@ -16,7 +16,7 @@ test_vm() {
   make_root "$state/vm/root" "$vm_release" "${vm_packages[@]}"
   [ "$state/vm/disk" -nt "$state/vm/root/packages" ] || make_vm_disk "$state/vm"
   # A network and processes of their own: the ports are free, and the machines end with the test.
-  unshare --net --pid --fork --kill-child --mount-proc tests/virtual-machines.sh "$state/vm" "$GANTRY_PACKAGES" "$@"
+  unshare --net --pid --fork --kill-child --mount-proc tests/virtual-machines.sh "$state/vm" "$GANTRY_PACKAGES"
 }
 
 make_vm_disk() {

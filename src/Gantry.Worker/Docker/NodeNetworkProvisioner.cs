@@ -318,7 +318,7 @@ internal sealed class NodeNetworkProvisioner(
     {
         var wanted = IPNetwork.Parse(subnet);
         return (await engine.Networks.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}"), ct)).FirstOrDefault(n =>
-            n.Addressing.Ranges().Any(r => IPNetwork.TryParse(r, out var range) && (range.Contains(wanted.BaseAddress) || wanted.Contains(range.BaseAddress))));
+            n.Addressing.Ranges().Any(r => IPNetwork.TryParse(r, out var range) && range.Overlaps(wanted)));
     }
 
     private async Task<NetworkDetails?> FindAsync(string network, CancellationToken ct)

@@ -17,7 +17,7 @@ internal static class UsedSubnetDetector
     public static IReadOnlyList<string> OfInterfaces() => [.. LocalSubnet.ReadAll().Select(connected => $"{connected.Range}").Distinct()];
 
     public static IEnumerable<string> Ranges(this NetworkIpamConfig? addressing) =>
-        (addressing?.Config ?? []).Select(c => c.Subnet).OfType<string>().Where(s => !s.Contains(':', StringComparison.Ordinal));
+        (addressing?.Config ?? []).Select(c => c.Subnet).OfType<string>().Where(s => !NetworkSubnetCalculator.IsIpv6(s));
 
     public static bool HasRange(this NetworkIpamConfig? addressing, string subnet) => addressing.Ranges().Contains(subnet);
 }

@@ -36,7 +36,7 @@ internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, Appli
                           select (block, node),
                    ],
                    Exits = network.Spec.Internal ? [.. clients.Where(c => c.Networks.Any(open.Contains)).SelectMany(c => c.Addresses).Where(reachable.Subnet.Contains)] : null,
-                   IsRouted = network.Spec.Options.GetValueOrDefault("com.docker.network.bridge.gateway_mode_ipv6") is "routed" or "nat-unprotected",
+                   IsRouted = BridgeSubnet.IsOpen(network.Spec, "ipv6"),
                },
         ];
         return new DesiredIpv6Networks(all, all.Count == 0 ? null : mesh);

@@ -66,12 +66,15 @@ internal sealed class Ipv6NetworkReconciler(string table)
     private async Task<bool> ApplyRulesAsync(string script, bool isCompared, CancellationToken ct)
     {
         var isSame = script == _script;
-        if (isSame && (!isCompared || await ListAsync(ct) == _listing))
+        if (isSame && (!isCompared || (_listing is not null && await ListAsync(ct) == _listing)))
             return false;
+
+        // The listing is needed only for the next comparison, which writes the table again if there is none.
+        var isRepair = isSame && _listing is not null;
         _script = null;
         await NftablesCommandResult.ChangeAsync(script, ct);
-        (_script, _listing) = (script, await ListAsync(ct));
-        return isSame;
+        (_script, _listing) = (script, isCompared ? await ListAsync(ct) : null);
+        return isRepair;
     }
 
     // See NetworkFlow.IsStale. This walks over all connections of the host, so only when a replica has left.

@@ -47,6 +47,9 @@ internal sealed partial class PortRouteReconciler
         _log = log;
     }
 
+    /// <summary>Why the rules for IPv6 could not be applied last time; null if they were. Those for IPv4 do not depend on them.</summary>
+    public string? Ipv6Problem { get; private set; }
+
     /// <summary>Compares all routes with the kernel's rules, and repairs what others changed.</summary>
     /// <exception cref="NetworkingException">A tool is missing or the kernel rejected the rules; the message says which
     /// and what to do.</exception>
@@ -55,7 +58,7 @@ internal sealed partial class PortRouteReconciler
     {
         var (wanted, bridges) = Made(assigned);
         var result = await CompareAsync(wanted, bridges, ct);
-        if (!await _ipv6.ApplyAsync(wanted.Ipv6, isCompared: true, ct))
+        if (!await ApplyIpv6Async(wanted.Ipv6, isCompared: true, ct))
             return result;
         LogRepaired(_table);
         return PortRouteApplyResult.Repaired;
@@ -71,7 +74,22 @@ internal sealed partial class PortRouteReconciler
     {
         var (wanted, bridges) = Made(assigned);
         await (wanted.IsEmpty || _script is null ? CompareAsync(wanted, bridges, ct) : ChangeAsync(wanted, bridges, ct));
-        await _ipv6.ApplyAsync(wanted.Ipv6, isCompared: false, ct);
+        await ApplyIpv6Async(wanted.Ipv6, isCompared: false, ct);
+    }
+
+    private async Task<bool> ApplyIpv6Async(DesiredIpv6Networks wanted, bool isCompared, CancellationToken ct)
+    {
+        try
+        {
+            var isRepaired = await _ipv6.ApplyAsync(wanted, isCompared, ct);
+            Ipv6Problem = null;
+            return isRepaired;
+        }
+        catch (NetworkingException failure)
+        {
+            Ipv6Problem = failure.Message;
+            return false;
+        }
     }
 
     private async Task ChangeAsync(DesiredNftablesRuleset wanted, IReadOnlyList<string> bridges, CancellationToken ct)

@@ -193,7 +193,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
             _ours = reading.Routes.Routes.Select(r => r.Key).ToHashSet();
             ipv6.Listen(_ours.Where(port => port is { HostIp: null, Protocol: PortProtocol.Tcp }).Select(port => port.Port).ToHashSet());
             published.Set(reading.Routes.Backends.Select(b => $"{b}").Except(AddressesWithout(reading.Held, known.Routes)).ToHashSet());
-            problem = reading.Problems.Count == 0 ? null : string.Join(' ', reading.Problems);
+            problem = reading.Problems.Count == 0 ? ports.Ipv6Problem : string.Join(' ', reading.Problems);
         }
         catch (Exception failure) when (failure is NetworkingException or ArgumentException)
         {

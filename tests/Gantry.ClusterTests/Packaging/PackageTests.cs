@@ -58,7 +58,7 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
         await HostTool.RunAsync(
             Ct, "docker", "run", "--detach", "--name", name, "--network", "host", "--pid", "host",
             "--cap-add", "NET_ADMIN", "--cap-add", "SYS_ADMIN", "--cap-add", "SYS_PTRACE", "--cap-add", "IPC_LOCK",
-            "--security-opt", "systempaths=unconfined", "--security-opt", "apparmor=unconfined",
+            "--security-opt", "systempaths=unconfined", "--security-opt", "apparmor=unconfined", "--volume", "/sys:/sys",
             "--volume", $"{engine.Address.SocketPath}:/var/run/docker.sock", "--volume", $"{_folder.FullName}:{_folder.FullName}",
             image, "server", "--data-dir", Path.Combine(_folder.FullName, "data"), "--socket", socket, "--advertise", "127.0.0.1",
             "--api-listen", $"127.0.0.1:{ports[0]}", "--telemetry-listen", $"127.0.0.1:{ports[1]}", "--dns-listen", "off");

@@ -88,7 +88,7 @@ internal static class NetworkCreateRequestMapper
     }
 
     private static IpamAddressPool? PoolOf(NetworkDetails made, bool isIpv6) =>
-        made.Addressing?.Config?.FirstOrDefault(p => p.Subnet?.Contains(':', StringComparison.Ordinal) == isIpv6);
+        made.Addressing?.Config?.FirstOrDefault(p => p.Subnet is { } subnet && NetworkSubnetCalculator.IsIpv6(subnet) == isIpv6);
 
     private static Dictionary<string, string> LabelsOf(NetworkSpec spec, string? stack, string clusterId)
     {

@@ -55,11 +55,11 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
             HealthOutput = lastFailure is { Length: > HealthOutputLimit } ? lastFailure[..HealthOutputLimit] : lastFailure,
             Addresses =
             [
-                .. from network in details.NetworkSettings.Networks
+                .. from network in details.NetworkSettings.Networks.OrderBy(n => n.Key, StringComparer.Ordinal)
                    where !string.IsNullOrEmpty(network.Value.IpAddress)
                    from address in (string?[])[network.Value.IpAddress, network.Value.Ipv6Address]
                    where !string.IsNullOrEmpty(address)
-                   orderby NetworkSubnetCalculator.IsIpv6(address), network.Key
+                   orderby NetworkSubnetCalculator.IsIpv6(address)
                    select new TaskAddress(network.Key, address),
             ],
             SharesNetwork = details.HostConfig.NetworkMode is { } mode && (mode == "host" || mode.StartsWith("container:", StringComparison.Ordinal)),

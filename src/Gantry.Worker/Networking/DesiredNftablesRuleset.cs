@@ -1,0 +1,97 @@
+using System.Net;
+using Gantry.Model.Networks;
+using Gantry.Model.Wire;
+using Gantry.Worker.Dns;
+using Gantry.Worker.Networking.Mesh;
+
+namespace Gantry.Worker.Networking;
+
+/// <summary>The complete set of routes for the kernel.</summary>
+/// <param name="ContainerSubnets">Subnets of this node's container bridges. Clients from these are masqueraded, because
+/// replies would otherwise take a shorter way back; all other clients keep their address.</param>
+internal sealed record DesiredNftablesRuleset(IReadOnlyList<PortRoute> Routes, IReadOnlyList<IPNetwork> ContainerSubnets)
+{
+    public ServiceVirtualAddresses Virtual { get; init; } = new([], []);
+
+    /// <summary>Networks whose containers reach nothing but each other.</summary>
+    public IReadOnlyList<InternalNetworkSubnets> Closed { get; init; } = [];
+
+    /// <summary>Null when there are no other nodes, or none can be reached.</summary>
+    public MeshFirewallRules? Mesh { get; init; }
+
+    public IReadOnlyList<BridgeSubnet> Bridges { get; init; } = [];
+
+    public DesiredIpv6Networks Ipv6 { get; init; } = new([], null);
+
+    public bool IsEmpty => Routes.Count == 0 && ContainerSubnets.Count == 0;
+
+    /// <summary>All containers to which new connections may be led.</summary>
+    public IEnumerable<IPAddress> Backends => Routes.SelectMany(r => r.Backends).Select(b => b.Address).Concat(Virtual.All.SelectMany(v => v.Backends));
+}
+
+/// <summary>The subnet of a bridge that Gantry has created on this node, with what its <c>driver_opts</c> ask of the engine.</summary>
+internal sealed record BridgeSubnet(IPNetwork Subnet, bool IsIsolated, bool IsMasqueraded)
+{
+    private const string Option = "com.docker.network.bridge.";
+
+    public static IReadOnlyList<BridgeSubnet> Of(IReadOnlyList<AssignedNetwork> networks) =>
+    [
+        .. from network in networks
+           where network is { Spec.SpansNodes: true, Subnet: not null }
+           let isOff = network.Spec.Options.GetValueOrDefault($"{Option}enable_ip_masquerade")?.ToUpperInvariant() is "FALSE" or "F" or "0"
+           select new BridgeSubnet(IPNetwork.Parse(network.Subnet ?? ""), IsIsolated: !IsOpen(network.Spec, "ipv4"), IsMasqueraded: GatewayMode(network.Spec, "ipv4") != "routed" && !isOff),
+    ];
+
+    /// <summary>Whether the file asks the engine to let others call the containers by their addresses.</summary>
+    /// <param name="family"><c>ipv4</c> or <c>ipv6</c>.</param>
+    public static bool IsOpen(NetworkSpec network, string family) => GatewayMode(network, family) is "routed" or "nat-unprotected";
+
+    private static string? GatewayMode(NetworkSpec network, string family) => network.Options.GetValueOrDefault($"{Option}gateway_mode_{family}");
+}
+
+/// <summary>A published port of this node and its backends.</summary>
+/// <param name="HostIp">The only host address that accepts connections, or null for all.</param>
+/// <param name="Backends">Replicas in service that this node can reach. If empty, connections are refused at once.</param>
+internal sealed record PortRoute(IPAddress? HostIp, int Port, PortProtocol Protocol, IReadOnlyList<IPEndPoint> Backends)
+{
+    public PublishedPortKey Key => new(HostIp, Port, Protocol);
+}
+
+/// <param name="Own">The network's subnet on this node.</param>
+/// <param name="Parts">Its subnets on all nodes, this one included.</param>
+internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<string> Parts)
+{
+    private const string Anywhere = "0.0.0.0/0";
+
+    /// <summary>
+    /// What its containers may reach because of their other networks, CIDR. The engine does not know that this one is internal, and
+    /// may give them their default route on it.
+    /// </summary>
+    public IReadOnlyList<(IPAddress From, string To)> Exits { get; init; } = [];
+
+    /// <summary>Whether one of its services is on another network too.</summary>
+    public bool MayHaveExits { get; init; }
+
+    public static IReadOnlyList<InternalNetworkSubnets> Of(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients) =>
+        [.. networks.Where(n => n is { Spec: { Internal: true, SpansNodes: true }, Subnet: not null }).Select(n => Of(n, networks, clients))];
+
+    private static InternalNetworkSubnets Of(AssignedNetwork network, IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients)
+    {
+        var own = IPNetwork.Parse(network.Subnet ?? "");
+        var others = networks.Where(n => n.Spec.Name != network.Spec.Name && n.Subnet is not null).ToList();
+        return new InternalNetworkSubnets(own, PartsOf(network))
+        {
+            Exits =
+            [
+                .. from client in clients
+                   from address in client.Addresses.Where(own.Contains)
+                   let further = others.Where(n => client.Networks.Contains(n.Spec.Name)).ToList()
+                   from range in further.Exists(n => !n.Spec.Internal) ? [Anywhere] : further.Where(n => n.Spec.SpansNodes).SelectMany(PartsOf)
+                   select (address, range),
+            ],
+            MayHaveExits = others.SelectMany(n => n.Services ?? []).IntersectBy((network.Services ?? []).Select(s => (s.Stack, s.Service)), s => (s.Stack, s.Service)).Any(),
+        };
+    }
+
+    private static IReadOnlyList<string> PartsOf(AssignedNetwork network) => network.Parts.Count > 0 ? network.Parts : [network.Subnet ?? ""];
+}
