@@ -15,6 +15,9 @@ internal static class RolloutReconciler
     /// <summary>After the last task was replaced, a failure within this time still ends the update, unless the file has a <c>monitor</c>.</summary>
     public static readonly TimeSpan WatchedFor = TimeSpan.FromSeconds(10);
 
+    /// <summary>Until a task of the new version has proved it, at most one slot in so many is replaced; but always the first step.</summary>
+    private const int UnprovenOneIn = 3;
+
     /// <param name="mayStart">Whether the service has what it needs to start.</param>
     public static void Apply(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
     {
@@ -90,16 +93,16 @@ internal static class RolloutReconciler
     {
         var most = service.Release.Strategy == ReleaseStrategy.BlueGreen ? int.MaxValue : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.MostOut(service));
         var (underWay, mayBegin) = (0, IsDelayOver(context, service, slots));
-        var hasWorked = HasWorked(context, service, slots);
-        foreach (var slot in slots.TakeWhile(_ => underWay < most && !context.Tx.IsFull))
+        var trusted = TrustedSlots(context, service, slots, most);
+        foreach (var (index, slot) in slots.Index().TakeWhile(_ => underWay < most && !context.Tx.IsFull))
         {
-            var next = slot.Current(service.Revision);
+            var (next, isTrusted) = (slot.Current(service.Revision), index < trusted);
             if (slot.Old(service.Revision) is { } old)
             {
-                if ((next is null && !mayBegin) || HasReplaced(context, service, slot, old, next, mayStart, hasWorked) || IsLeftBehind(context, service, slot, next))
+                if ((next is null && !mayBegin) || HasReplaced(context, service, slot, old, next, mayStart, isTrusted) || IsLeftBehind(context, service, slot, next))
                     continue;
             }
-            else if (next is null || IsSettled(context, service, next, hasWorked) || IsLeftBehind(context, service, slot, next))
+            else if (next is null || IsSettled(context, service, next, isTrusted) || IsLeftBehind(context, service, slot, next))
             {
                 continue;
             }
@@ -117,7 +120,7 @@ internal static class RolloutReconciler
         RolloutFailure.HasFailed(service, slot) && (next is null or { State: < TaskState.Ready } || StartFirstPolicy.StartsFirst(context.Tx.State, service, next));
 
     /// <returns>True if the new task serves already, so that the next slot need not wait for this one.</returns>
-    private static bool HasReplaced(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old, ServiceTask? next, bool mayStart, bool hasWorked)
+    private static bool HasReplaced(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old, ServiceTask? next, bool mayStart, bool isTrusted)
     {
         if (next is null)
         {
@@ -128,19 +131,19 @@ internal static class RolloutReconciler
         var mayStop = MayStop(context, service, next, mayStart);
         if (mayStop || old.State < TaskState.Running)
             context.Stop(old);
-        return mayStop && IsSettled(context, service, next, hasWorked);
+        return mayStop && IsSettled(context, service, next, isTrusted);
     }
 
-    /// <summary>Whether a task of the new version has run long enough to prove it.</summary>
-    private static bool HasWorked(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots) =>
-        slots.Any(s => s.Current(service.Revision)?.StableAt(TaskStabilityCheck.StableFor) <= context.Now);
+    /// <returns>
+    /// How many of the first slots need not run for some time before the next ones follow: all, once a task of the new version has;
+    /// until then as many as keep the update within <see cref="UnprovenOneIn"/>.
+    /// </returns>
+    private static int TrustedSlots(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, int atATime) =>
+        slots.Any(s => s.Current(service.Revision)?.StableAt(TaskStabilityCheck.StableFor) <= context.Now) ? slots.Count : (slots.Count / UnprovenOneIn) - atATime;
 
-    /// <summary>
-    /// Whether the next slot need not wait for this new task. Where the old one has stopped already, only the first tasks of a version
-    /// have to run for some time: that it does not end at once is known by then.
-    /// </summary>
-    private static bool IsSettled(ReconcileContext context, Service service, ServiceTask next, bool hasWorked) =>
-        IsStable(context, next, TaskStabilityCheck.StableFor) || (hasWorked && next.IsInService && !StartFirstPolicy.StartsFirst(context.Tx.State, service, next));
+    /// <summary>Whether the next slot need not wait for this new task. Trust counts only where the old one has stopped already.</summary>
+    private static bool IsSettled(ReconcileContext context, Service service, ServiceTask next, bool isTrusted) =>
+        IsStable(context, next, TaskStabilityCheck.StableFor) || (isTrusted && next.IsInService && !StartFirstPolicy.StartsFirst(context.Tx.State, service, next));
 
     // A new task that ended beside the old one is followed by another as any task: after its back-off, and as often as the file allows.
     private static void Begin(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old)
