@@ -31,7 +31,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
         var target = http.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
         _lines.Writer.TryWrite(string.Create(
             CultureInfo.InvariantCulture,
-            $"{ClientAddress.Of(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Plain(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Plain(request.Headers.Referer.ToString())}\" \"{Plain(request.Headers.UserAgent.ToString())}\" {Plain(request.Host.Value ?? "-")} {service} {elapsed.TotalMilliseconds:0}\n"));
+            $"{ClientAddress.Of(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Plain(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Plain(request.Headers.Referer.ToString())}\" \"{Plain(request.Headers.UserAgent.ToString())}\" {Plain(request.Host.Value ?? "-")} {service} {(long)elapsed.TotalMilliseconds}\n"));
     }
 
     /// <summary>Writes to the file until it is cancelled, and then what is left.</summary>

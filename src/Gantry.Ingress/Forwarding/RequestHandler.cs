@@ -53,12 +53,12 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         if (await FindAsync(request.Host.Host, path, http.RequestAborted) is not { } route)
             return (new DirectResponse(StatusCodes.Status404NotFound, "No service is configured for this host and path."), "-");
         var refusal = route.Upstream.IsPaused ? new DirectResponse(StatusCodes.Status503ServiceUnavailable, $"Service {route.Upstream.Service} is paused.", "Retry-After", "10")
-            : RedirectOf(request, route.Rule) ?? route.Gate.Refuse(http) ?? await forwarder.SendAsync(http, route);
+            : RedirectOf(request, route.Rule) ?? await route.Gate.RefuseAsync(http) ?? await forwarder.SendAsync(http, route);
         return (refusal, route.Upstream.Service);
     }
 
     /// <summary>Waits while the service is paused, up to a bound.</summary>
-    private async Task<ServiceRoute?> FindAsync(string host, string path, CancellationToken ct)
+    private async ValueTask<ServiceRoute?> FindAsync(string host, string path, CancellationToken ct)
     {
         var since = time.GetTimestamp();
         while (true)
@@ -75,13 +75,14 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
 
     private DirectResponse? RedirectOf(HttpRequest request, IngressRoute rule)
     {
-        var target = $"{request.PathBase}{request.Path}{request.QueryString}";
         if (rule is { Tls: not null, AllowsHttp: false } && !request.IsHttps && _current.Config.HttpsPort is > 0 and var port)
-            return Redirect(StatusCodes.Status308PermanentRedirect, $"https://{request.Host.Host}{(port == StandardHttpsPort ? "" : $":{port}")}{target}");
+            return Redirect(StatusCodes.Status308PermanentRedirect, $"https://{request.Host.Host}{(port == StandardHttpsPort ? "" : $":{port}")}{Target()}");
         if (rule.RedirectTo is not { } to)
             return null;
         var hasPath = to.IndexOf('/', to.IndexOf("://", StringComparison.Ordinal) + 3) >= 0;
-        return Redirect(rule.IsPermanent ? StatusCodes.Status308PermanentRedirect : StatusCodes.Status307TemporaryRedirect, hasPath ? to : to + target);
+        return Redirect(rule.IsPermanent ? StatusCodes.Status308PermanentRedirect : StatusCodes.Status307TemporaryRedirect, hasPath ? to : to + Target());
+
+        string Target() => $"{request.PathBase}{request.Path}{request.QueryString}";
     }
 
     private static DirectResponse Redirect(int status, string location) => new(status, "Redirecting to the address in the Location header.", "Location", location);

@@ -44,11 +44,11 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
                 headers.Remove(name);
         }
 
-        var host = request.Host.Value ?? "";
+        var (host, client) = (request.Host.Value ?? "", $"{ClientAddress.Of(httpContext)}");
         headers.Host = host;
         headers.Remove(RealAddress);
-        headers.TryAddWithoutValidation(RealAddress, $"{ClientAddress.Of(httpContext)}");
-        headers.TryAddWithoutValidation($"{Prefix}For", $"{ClientAddress.Of(httpContext)}");
+        headers.TryAddWithoutValidation(RealAddress, client);
+        headers.TryAddWithoutValidation($"{Prefix}For", client);
         headers.TryAddWithoutValidation($"{Prefix}Host", host);
         headers.TryAddWithoutValidation($"{Prefix}Proto", request.Scheme);
         if (route.Rule.StripsPrefix && route.Prefix.Length > 0)

@@ -12,6 +12,9 @@ internal sealed class HtpasswdFile(string text)
     /// <summary>Passwords are slow to check, on purpose, and browsers send them with each request.</summary>
     private const int MostRemembered = 1_000;
 
+    /// <summary>Whoever guesses passwords gets one core, and other requests the rest.</summary>
+    private static readonly SemaphoreSlim Checking = new(1);
+
     private readonly Dictionary<string, string> _hashes = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Select(line => line.Split(':', 2)).Where(parts => parts.Length == 2).GroupBy(parts => parts[0], StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Last()[1], StringComparer.Ordinal);
 
@@ -21,17 +24,28 @@ internal sealed class HtpasswdFile(string text)
     public string Text => text;
 
     /// <param name="authorization">The header, or an empty text.</param>
-    public bool Admits(string authorization)
+    public async ValueTask<bool> AdmitsAsync(string authorization, CancellationToken ct)
     {
         if (!authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))
             return false;
         var key = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(authorization)));
         if (_admitted.ContainsKey(key))
             return true;
-        var isRight = Read(authorization[Scheme.Length..]) is [var name, var password] && _hashes.TryGetValue(name, out var hash) && Matches(password, hash);
-        if (isRight && _admitted.Count < MostRemembered)
-            _admitted[key] = true;
-        return isRight;
+        if (Read(authorization[Scheme.Length..]) is not [var name, var password] || !_hashes.TryGetValue(name, out var hash))
+            return false;
+        await Checking.WaitAsync(ct);
+        try
+        {
+            // A browser asks for all parts of a page at once.
+            var isRight = _admitted.ContainsKey(key) || await Task.Run(() => Matches(password, hash), ct);
+            if (isRight && _admitted.Count < MostRemembered)
+                _admitted[key] = true;
+            return isRight;
+        }
+        finally
+        {
+            Checking.Release();
+        }
     }
 
     private static string[] Read(string credentials)

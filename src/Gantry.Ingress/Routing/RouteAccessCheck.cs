@@ -28,14 +28,14 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
         && rule.Maintenance == other.Maintenance && rule.Allow.SequenceEqual(other.Allow) && rule.Deny.SequenceEqual(other.Deny);
 
     /// <returns>Null if the request may pass.</returns>
-    public DirectResponse? Refuse(HttpContext http)
+    public async ValueTask<DirectResponse?> RefuseAsync(HttpContext http)
     {
         var client = ClientAddress.Of(http) ?? IPAddress.None;
         if (!IsAllowed(client))
             return new DirectResponse(StatusCodes.Status403Forbidden, "Your IP address is not allowed to access this service.");
         if (_limiter is not null && !IsWithinLimit(client))
             return new DirectResponse(StatusCodes.Status429TooManyRequests, "Too many requests. Try again later.", "Retry-After", $"{Math.Max(1, rule.RateLimit!.Per.TotalSeconds / 4):0}");
-        if (rule.BasicAuth is not null && passwords?.Admits(http.Request.Headers.Authorization.ToString()) is not true)
+        if (rule.BasicAuth is not null && !await IsKnownUserAsync(http))
             return new DirectResponse(StatusCodes.Status401Unauthorized, "A user name and password are required.", "WWW-Authenticate", "Basic realm=\"restricted\", charset=\"UTF-8\"");
         if (rule.Maintenance is { } text)
             return new DirectResponse(StatusCodes.Status503ServiceUnavailable, text, "Retry-After", "60");
@@ -45,6 +45,8 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
     public static string LimitText(IngressRoute rule) => $"The request body is too large: the limit is {rule.MaxBodyBytes} bytes.";
 
     public void Dispose() => _limiter?.Dispose();
+
+    private ValueTask<bool> IsKnownUserAsync(HttpContext http) => passwords?.AdmitsAsync(http.Request.Headers.Authorization.ToString(), http.RequestAborted) ?? ValueTask.FromResult(false);
 
     private bool IsAllowed(IPAddress client) => !_deny.Any(r => r.Contains(client)) && (_allow.Length == 0 || _allow.Any(r => r.Contains(client)));
 

@@ -31,13 +31,13 @@ public sealed class HtpasswdFileTests
     [InlineData("plain", "geheim", false)]
     [InlineData("no-password", "", false)]
     [InlineData("nobody", "geheim", false)]
-    public void A_name_is_admitted_with_its_password_alone(string name, string password, bool expected)
+    public async Task A_name_is_admitted_with_its_password_alone(string name, string password, bool expected)
     {
         var file = new HtpasswdFile(File);
-        var header = "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{name}:{password}"));
+        var header = HeaderOf($"{name}:{password}");
 
-        Assert.Equal(expected, file.Admits(header));
-        Assert.Equal(expected, file.Admits(header));
+        Assert.Equal(expected, await file.AdmitsAsync(header, Ct));
+        Assert.Equal(expected, await file.AdmitsAsync(header, Ct));
     }
 
     [Theory]
@@ -46,5 +46,23 @@ public sealed class HtpasswdFileTests
     [InlineData("Basic %%%")]
     [InlineData("Basic YXByMQ==")]
     [InlineData("Bearer YXByMTpnZWhlaW0=")]
-    public void Other_headers_admit_nobody(string header) => Assert.False(new HtpasswdFile(File).Admits(header));
+    public async Task Other_headers_admit_nobody(string header) => Assert.False(await new HtpasswdFile(File).AdmitsAsync(header, Ct));
+
+    [Fact]
+    public async Task Guesses_wait_for_their_turn_and_keep_no_known_user_waiting()
+    {
+        var file = new HtpasswdFile($"ana:{BCrypt.Net.BCrypt.HashPassword("right", workFactor: 10)}");
+        Assert.True(await file.AdmitsAsync(HeaderOf("ana:right"), Ct));
+        using var gone = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+
+        var guesses = Enumerable.Range(0, 100).Select(i => file.AdmitsAsync(HeaderOf($"ana:{i}"), gone.Token).AsTask()).ToList();
+        Assert.True(await file.AdmitsAsync(HeaderOf("ana:right"), Ct));
+        await gone.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => guesses[^1]);
+    }
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    private static string HeaderOf(string credentials) => $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials))}";
 }
