@@ -52,8 +52,8 @@ internal static class PageSpeed
         {
             var window = await browser.OpenWindowAsync();
             await window.AddInitScriptAsync(NoteShown);
-            first.Add(await VisitAsync(window, browser.Page.Url));
-            later.Add(await VisitAsync(window, browser.Page.Url));
+            first.Add(await VisitAsync(window, browser.Page.Url, run.Time, ct));
+            later.Add(await VisitAsync(window, browser.Page.Url, run.Time, ct));
             await window.Context.CloseAsync();
         }
 
@@ -80,8 +80,10 @@ internal static class PageSpeed
     }
 
     /// <returns>Milliseconds until the overview is painted.</returns>
-    private static async Task<double> VisitAsync(IPage page, string address)
+    private static async Task<double> VisitAsync(IPage page, string address, TimeProvider time, CancellationToken ct)
     {
+        // A new window is busy with its own start, and a page with what it keeps for the next visit.
+        await Task.Delay(2 * Settle, time, ct);
         await page.GotoAsync(address, new() { WaitUntil = WaitUntilState.Commit });
         await page.WaitForFunctionAsync("() => window.shownAt");
         return await page.EvaluateAsync<double>("window.shownAt");

@@ -9,6 +9,9 @@ namespace Gantry.Web.Client;
 /// <summary>What the cluster looks like now: kept up to date for all pages by a few streams, and reconnected when they end.</summary>
 public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : IDisposable
 {
+    /// <summary>Left to the browser once the overview is there, to draw it before the page gets busy with the rest.</summary>
+    public static readonly TimeSpan FirstPaint = TimeSpan.FromMilliseconds(30);
+
     private const int MostEvents = 200;
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(50);
 
@@ -55,7 +58,10 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     public IEnumerable<Deployment> FailedDeployments =>
         Deployments.Items.GroupBy(d => d.Stack).Select(ofStack => ofStack.MaxBy(d => d.CreatedAt)!).Where(d => d.State == DeploymentState.Failed);
 
-    public bool IsLoaded => Stacks.IsLoaded && Services.IsLoaded && Tasks.IsLoaded;
+    /// <summary>Enough is known to say whether all is well.</summary>
+    public bool HasOverview => Services.IsLoaded;
+
+    public bool IsLoaded => HasOverview && Stacks.IsLoaded && Tasks.IsLoaded;
 
     /// <summary>False while the server does not answer: what the pages show may be old. A short interruption is not worth a word.</summary>
     public bool IsConnected => _open > 0 || time.GetUtcNow() - _lastOpen < ShortInterruption;
@@ -67,24 +73,16 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     public bool May(Role role, string? stack = null) =>
         Me is { } me && (me.Role >= role || (stack is not null && me.Stacks.TryGetValue(stack, out var here) && here >= role));
 
-    public async Task StartAsync()
+    public void Start()
     {
-        // All at once, while the browser is busy with the first frame.
         Changed += FollowRest;
-        _ = FollowAsync(Stacks, _ending.Token);
         _ = FollowAsync(Services, _ending.Token);
-        _ = FollowAsync(Tasks, _ending.Token);
-        while (Me is null && !NeedsLogin)
-            await IdentifyAsync();
-
-        // The rest waits for that, and where nothing happens no list tells of a change any more.
-        _ = AnnounceAsync();
     }
 
-    /// <summary>What pages can do without for a moment: each kind of list takes a browser up to a tenth of a second to get ready for.</summary>
+    /// <summary>What the overview can do without for a moment: each kind of list takes a browser up to a tenth of a second to get ready for.</summary>
     private void FollowRest()
     {
-        if (!IsLoaded || Me is null)
+        if (!HasOverview)
             return;
         Changed -= FollowRest;
         _ = FollowRestAsync();
@@ -92,8 +90,14 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
 
     private async Task FollowRestAsync()
     {
-        // First the browser shows what there is, and answers its reader.
-        await Task.Delay(Burst, time);
+        await Task.Delay(FirstPaint, time);
+        _ = FollowAsync(Stacks, _ending.Token);
+        _ = FollowAsync(Tasks, _ending.Token);
+        while (Me is null && !NeedsLogin)
+            await IdentifyAsync();
+
+        // Where nothing happens, no list tells of a change any more.
+        _ = AnnounceAsync();
         _ = FollowAsync(Deployments, _ending.Token);
         _ = FollowAsync(Events, _ending.Token);
         if (Me?.Role is null)
@@ -155,11 +159,11 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     /// <summary>What changes together is shown together: a deploy of many tasks must not keep the page busy.</summary>
     private async Task AnnounceAsync()
     {
-        if (_isAnnounced)
+        if (_isAnnounced || !(HasOverview || NeedsLogin))
             return;
         _isAnnounced = true;
         await Task.Delay(_hasShown ? _pause : TimeSpan.Zero, time);
-        (_isAnnounced, _hasShown) = (false, IsLoaded);
+        (_isAnnounced, _hasShown) = (false, HasOverview);
         var begin = time.GetTimestamp();
         Changed?.Invoke();
         _pause = time.GetElapsedTime(begin) is var took && took > Burst ? took * TimesRendering : Burst;

@@ -13,6 +13,9 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
     /// <summary>Shorter lists are sorted anew each time: what a column shows may come from elsewhere than the item.</summary>
     private const int Many = 100;
 
+    /// <summary>Placing so many rows takes a browser about 40 ms.</summary>
+    private const int MostPlacedAtOnce = 1_000;
+
     private readonly Dictionary<T, TableRow<T>> _byItem = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<IComparable, TableRow<T>> _byKey = [];
     private List<TableRow<T>> _sorted = [];
@@ -21,31 +24,33 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
 
     /// <param name="order">Null: by the key.</param>
     /// <param name="query">Words that all have to occur.</param>
-    public List<TableRow<T>> Arrange(IReadOnlyCollection<T> items, TableSortOrder<T>? order, string query)
+    /// <returns>Null if there is more to sort than one call does: ask again, after the browser has drawn.</returns>
+    public List<TableRow<T>>? Arrange(IReadOnlyCollection<T> items, TableSortOrder<T>? order, string query)
     {
         if (order != _order || items.Count <= Many)
-            _sorted = [];
+            _sorted.ForEach(row => row.IsPlaced = false);
         _order = order;
         var unplaced = Find(items);
         if (unplaced.Count > 0 || _sorted.Count != items.Count)
             _sorted = Merge(unplaced);
         if (_byItem.Count != items.Count)
             ForgetMissing();
+        if (_sorted.Count < items.Count)
+            return null;
         var words = query.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return words.Length == 0 ? _sorted : _sorted.FindAll(row => Array.TrueForAll(words, word => (row.Text ??= textOf(row.Item)).Contains(word, StringComparison.OrdinalIgnoreCase)));
     }
 
-    /// <returns>The rows whose place has to be found.</returns>
+    /// <returns>The rows whose place is to be found now.</returns>
     private List<TableRow<T>> Find(IReadOnlyCollection<T> items)
     {
         _round++;
-        var isSorted = _sorted.Count > 0;
         List<TableRow<T>> unplaced = [];
         foreach (var item in items)
         {
             var row = _byItem.GetValueOrDefault(item) ?? RowOf(item);
             row.Round = _round;
-            if (row.IsPlaced && isSorted)
+            if (row.IsPlaced || unplaced.Count == MostPlacedAtOnce)
                 continue;
             row.SortedBy = _order?.By(item);
             unplaced.Add(row);

@@ -4,21 +4,41 @@ const mostTries = 5;
 const pause = () => new Promise(done => setTimeout(done, 300));
 let isStarted = false;
 
-// Browsers keep nothing of a server whose certificate they do not know, so this page does. The names of these files change with their content.
-const kept = globalThis.caches?.open('gantry').catch(() => undefined);
-const used = new Set();
+// Browsers keep nothing of a server whose certificate they do not know, so this page does. The names of these files change with their
+// content. All are one entry of the cache, since reading sixty takes a tenth of a second; a header lists their addresses, types and sizes.
+const cache = globalThis.caches?.open('gantry').catch(() => undefined);
+const entry = '/runtime';
+const kept = readKept().catch(() => new Map());
+const used = new Map();
+let hasFetched = false;
 
-async function load(uri) {
-    const store = await kept;
-    used.add(new URL(uri, document.baseURI).href);
-    const known = await store?.match(uri);
-    if (known) return known;
+async function readKept() {
+    const all = await (await cache).match(entry);
+    const bytes = new Uint8Array(await all.arrayBuffer());
+    let end = 0;
+    return new Map(JSON.parse(all.headers.get('files')).map(([uri, type, size]) => [uri, { type, content: bytes.subarray(end, end += size) }]));
+}
+
+// Not before the page is there: storing ten megabytes takes half a second.
+async function keep() {
+    await pause();
+    const store = await cache;
+    if (store && hasFetched) {
+        const files = JSON.stringify([...used].map(([uri, { type, content }]) => [uri, type, content.byteLength]));
+        for (const old of await store.keys()) await store.delete(old);
+        await store.put(entry, new Response(new Blob([...used.values()].map(file => file.content)), { headers: { files } }));
+    }
+    used.clear();
+    (await kept).clear();
+}
+
+async function download(uri) {
     for (let tries = 1; ; tries++) {
         try {
             const answer = await fetch(uri);
-            await answer.clone().arrayBuffer();
-            await store?.put(uri, answer.clone());
-            return answer;
+            if (!answer.ok) throw new Error(`${uri} was answered with status ${answer.status}.`);
+            hasFetched = true;
+            return { type: answer.headers.get('content-type'), content: await answer.arrayBuffer() };
         } catch (failure) {
             if (tries === mostTries) throw failure;
             await pause();
@@ -26,13 +46,20 @@ async function load(uri) {
     }
 }
 
+async function load(uri) {
+    const file = (await kept).get(uri) ?? await download(uri);
+    used.set(uri, file);
+    return new Response(file.content, { headers: { 'content-type': file.type } });
+}
+
 async function start() {
+    const started = Blazor.start({ loadBootResource: (type, name, uri) => type === 'dotnetjs' || type === 'manifest' ? undefined : load(uri) });
+    await new Promise(loaded => addEventListener('load', loaded));
     const isStyled = [...document.querySelectorAll('link[rel=stylesheet]')].every(link => link.sheet);
     if (!isStyled || !globalThis.gantry || !globalThis.mudElementRef) throw new Error('A style sheet or script is missing.');
-    await Blazor.start({ loadBootResource: (type, name, uri) => type === 'dotnetjs' || type === 'manifest' ? undefined : load(uri) });
+    await started;
     isStarted = true;
-    const store = await kept;
-    for (const old of await store?.keys() ?? []) if (!used.has(old.url)) await store.delete(old);
+    await keep();
 }
 
 async function startOver() {

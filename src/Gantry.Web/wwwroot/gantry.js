@@ -1,6 +1,13 @@
+const systemTheme = matchMedia('(prefers-color-scheme: dark)');
+const isDark = () => gantry.appearance() === 'system' ? systemTheme.matches : gantry.appearance() === 'dark';
+
 // What pages need of the browser and Blazor does not offer.
 globalThis.gantry = {
-    isDark: () => matchMedia('(prefers-color-scheme: dark)').matches,
+    appearance: () => localStorage.getItem('appearance') ?? 'system',
+    chooseAppearance(appearance) {
+        localStorage.setItem('appearance', appearance);
+        systemTheme.dispatchEvent(new Event('change'));
+    },
     minutesAheadOfUtc: () => -new Date().getTimezoneOffset(),
     isAtEnd: element => element.scrollHeight - element.scrollTop - element.clientHeight < 60,
     scrollToEnd: element => requestAnimationFrame(() => element.scrollTop = element.scrollHeight),
@@ -42,8 +49,15 @@ globalThis.gantry = {
         });
     },
 
-    /** Calls the page for Ctrl K or ⌘K, wherever the focus is. */
-    onSearch(page) {
+    /** Tells the page its theme, now and when it changes, and calls it for Ctrl K or ⌘K, wherever the focus is. */
+    listen(page) {
+        const showTheme = async () => {
+            const key = `theme-${isDark()}`;
+            await page.invokeMethodAsync('ShowTheme', isDark());
+            localStorage.setItem(key, [...document.querySelectorAll('#app > style')].map(style => style.textContent).join('\n'));
+        };
+        systemTheme.addEventListener('change', showTheme);
+        showTheme();
         addEventListener('keydown', event => {
             if ((event.ctrlKey || event.metaKey) && event.key === 'k') {
                 event.preventDefault();
@@ -52,6 +66,10 @@ globalThis.gantry = {
         });
     },
 };
+
+// The loading page has the reader's colours already. The theme's own rules come later in the document, and win.
+const lastTheme = document.head.appendChild(document.createElement('style'));
+lastTheme.textContent = localStorage.getItem(`theme-${isDark()}`);
 
 // Lists have thousands of times: the exact one is only written where the reader asks for it.
 addEventListener('pointerover', event => {
