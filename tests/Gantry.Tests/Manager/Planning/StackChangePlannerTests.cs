@@ -64,6 +64,22 @@ public sealed class StackChangePlannerTests
     [Fact]
     public async Task A_plan_of_ten_thousand_replicas_replaces_them_all()
     {
+        var tasks = Assert.Single((await ReplaceAsync(10_000)).Plan.Services).Tasks;
+
+        Assert.Equal((10_000, true), (tasks.Count, tasks.All(t => t.Kind == PlannedChangeType.Replace)));
+    }
+
+    // Counted in bytes, which a busy machine does not change; `./dev bench plan` takes the time.
+    [Fact]
+    public async Task A_plan_of_twice_the_replicas_costs_twice_as_much()
+    {
+        var (some, twice) = (await ReplaceAsync(500), await ReplaceAsync(1_000));
+
+        Assert.InRange((double)twice.Allocated / some.Allocated, 1, 2.2);
+    }
+
+    private static async Task<(StackChangePlan Plan, long Allocated)> ReplaceAsync(int replicas)
+    {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
         var samples = new Gantry.Tests.Manager.State.SampleObjects();
@@ -71,12 +87,11 @@ public sealed class StackChangePlannerTests
         await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, Of("web:1")), ct);
         await cluster.SettleAsync(ct);
 
+        var before = GC.GetAllocatedBytesForCurrentThread();
         var plan = StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, Of("web:2")), ConvergedCluster.Now, IdGenerator.Seeded(5));
+        return (plan!, GC.GetAllocatedBytesForCurrentThread() - before);
 
-        var tasks = Assert.Single(plan!.Services).Tasks;
-        Assert.Equal((10_000, true), (tasks.Count, tasks.All(t => t.Kind == PlannedChangeType.Replace)));
-
-        static StackSpec Of(string image) => new("shop", [new ServiceSpec("web", new ContainerSpec(image), Replicas: 10_000)], [], []);
+        StackSpec Of(string image) => new("shop", [new ServiceSpec("web", new ContainerSpec(image), Replicas: replicas)], [], []);
     }
 
     [Fact]
