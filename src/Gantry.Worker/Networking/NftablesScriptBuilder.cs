@@ -2,9 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Gantry.Model.Wire;
-using Gantry.Worker.Dns;
-using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Worker.Networking;
 

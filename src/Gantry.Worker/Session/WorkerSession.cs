@@ -56,7 +56,7 @@ internal sealed partial class WorkerSession(
             try
             {
                 var facts = await vitals.FactsAsync(stoppingToken);
-                var hello = new WorkerHello(identity.Id, identity.Name, identity.Address, WorkerProtocolVersion.Oldest, WorkerProtocolVersion.Newest, facts)
+                var hello = new WorkerHello(identity.Id, identity.Name, identity.DetectAddress?.Invoke() ?? identity.Address, WorkerProtocolVersion.Oldest, WorkerProtocolVersion.Newest, facts)
                 {
                     Process = identity.Process,
                     ForeignRanges = await vitals.ForeignRangesAsync(stoppingToken),

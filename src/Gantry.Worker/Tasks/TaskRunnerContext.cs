@@ -89,6 +89,9 @@ internal sealed record WorkerIdentity(NodeId Id, string Name, string Address)
 
     /// <summary>Null if WireGuard is not installed.</summary>
     public WireGuardIdentity? Mesh { get; init; }
+
+    /// <summary>Finds the address anew, for each session: the machine may have got another. Null: it was given, and stays.</summary>
+    public Func<string>? DetectAddress { get; init; }
 }
 
 /// <summary>Queues status reports of tasks: keeps the newest per task until the manager has stored it.</summary>

@@ -52,6 +52,7 @@ internal sealed class ServerAndWorkerOptions
         Listener(values, _dns, "GANTRY_DNS_LISTEN", $"127.0.0.1:{DnsPort}"),
         ServerOptionsParser.Port("--mesh-port", values.Value(_meshPort, "GANTRY_MESH_PORT", "51820")))
     {
+        IsAdvertiseDetected = values.Given(_advertise, "GANTRY_ADVERTISE") is null,
         Ingress = new IngressListenerSettings(
             Listener(values, _ingress, "GANTRY_INGRESS_LISTEN", $"[::]:{HttpPort}"),
             Listener(values, _ingressTls, "GANTRY_INGRESS_TLS_LISTEN", $"[::]:{HttpsPort}"))

@@ -108,4 +108,7 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
 internal sealed record WorkerSettings(string DataDirectory, EngineAddress Engine, string Advertise, string Name, IPEndPoint? DnsListen, int MeshPort)
 {
     public IngressListenerSettings Ingress { get; init; } = new(null, null);
+
+    /// <summary>Nobody gave <see cref="Advertise"/>.</summary>
+    public bool IsAdvertiseDetected { get; init; }
 }

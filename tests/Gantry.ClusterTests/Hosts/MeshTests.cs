@@ -125,6 +125,27 @@ public sealed class MeshTests
         }
     }
 
+    [Fact]
+    public async Task A_machine_that_gets_another_address_is_reached_there()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        var (worker, first, stack) = (cluster.Workers[0], cluster.ServerMachine, RandomStack.Named("moved"));
+        await worker.KillAsync(Ct);
+        worker.DetectsAddress = true;
+        worker.StartAgain();
+        await cluster.Server.DeployAndWaitAsync(stack, Stranger, Ct);
+        var moved = LabSwitch.AddressOf(102);
+
+        await worker.Machine.Network.RunAsync(Ct, "sh", "-c", $"way=$(ip route show default); ip -4 address flush dev eth0; ip address add {moved}/24 dev eth0; ip route add $way");
+
+        await Eventually.HoldsAsync(
+            async ct => (await cluster.Server.Api.NodesAsync(ct)).Items.Any(n => n.Address == moved), Eventually.Patience, () => cluster.StoryAsync($"a node has the address {moved}"), Ct);
+        await Eventually.HoldsAsync(AreAllReachedAsync, Eventually.Patience, () => cluster.StoryAsync("both replicas answer"), Ct);
+
+        async Task<bool> AreAllReachedAsync(CancellationToken ct) =>
+            await AddressesOfAsync(first, stack, "tasks.web") is { Count: 2 } both && both.SequenceEqual(await Task.WhenAll(both.Select(a => AskAsync(first, stack, a))));
+    }
+
     /// <summary>A neighbour of the machines that sends to containers by way of one of them gets no answer.</summary>
     private static async Task AssertOnlyPortsAreOpenAsync(LabSwitch neighbour, LabMachine machine, IReadOnlyList<string> containers)
     {

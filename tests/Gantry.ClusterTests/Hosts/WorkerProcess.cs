@@ -26,6 +26,9 @@ internal sealed class WorkerProcess : IAsyncDisposable
     /// <summary>Where a service manager listens, from the next start on.</summary>
     public string? NotifySocket { get; set; }
 
+    /// <summary>From the next start on, it is not told its address.</summary>
+    public bool DetectsAddress { get; set; }
+
     public string DataDirectory => Path.Combine(_folder.FullName, "data");
 
     /// <summary>All that it wrote, over all its starts.</summary>
@@ -67,7 +70,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private void Launch(params string[] more) => _process.Start(
         [
             "worker", "--data-dir", DataDirectory, "--engine", $"unix://{Machine.Engine.SocketPath}",
-            "--advertise", Machine.Address, "--name", Machine.Name, "--dns-listen", "off", .. more,
+            .. DetectsAddress ? [] : (string[])["--advertise", Machine.Address], "--name", Machine.Name, "--dns-listen", "off", .. more,
         ],
         new Dictionary<string, string> { ["GANTRY_CONFIG"] = Path.Combine(_folder.FullName, "config.yaml"), ["NOTIFY_SOCKET"] = NotifySocket ?? "" });
 }

@@ -46,14 +46,14 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
     {
         var text = new StringBuilder($"[Interface]\nPrivateKey = {key.Private}\nListenPort = {key.Identity.Port}\n");
         foreach (var node in Others)
-        {
-            var host = NetworkSubnetCalculator.IsIpv6(node.Address) ? $"[{node.Address}]" : node.Address;
-            text.Append(
-                $"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", AllRangesOf(node))}\nEndpoint = {host}:{node.Port}\nPersistentKeepalive = {KeepaliveSeconds}\n");
-        }
-
+            text.Append($"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", AllRangesOf(node))}\nEndpoint = {EndpointOf(node)}\nPersistentKeepalive = {KeepaliveSeconds}\n");
         return text.ToString();
     }
+
+    private static string EndpointOf(MeshNode node) => $"{(NetworkSubnetCalculator.IsIpv6(node.Address) ? $"[{node.Address}]" : node.Address)}:{node.Port}";
+
+    /// <summary>Whether a node that both plans know says that it is elsewhere now.</summary>
+    public bool HasMovedSince(MeshConfig before) => Others.Join(before.Others, n => n.Id, n => n.Id, (now, then) => EndpointOf(now) != EndpointOf(then)).Any(isMoved => isMoved);
 
     private static string Sorted(IEnumerable<string> ranges) => string.Join(',', ranges.Order(StringComparer.Ordinal));
 

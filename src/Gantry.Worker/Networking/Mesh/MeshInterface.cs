@@ -30,6 +30,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     // True at first: the previous process may have left it.
     private bool _mayHaveLoopbackAddress = true;
+    private MeshConfig? _encrypted;
 
     /// <summary>Name of the interface that leads to the other nodes.</summary>
     /// <exception cref="NetworkingException">The address of a node does not resolve.</exception>
@@ -82,7 +83,11 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     {
         if (!Exists(name))
             await CreateAsync(ct);
-        if (await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["show", name, "dump"], "", ct) is { IsOk: true } shown && plan.IsIn(shown.Output, secret))
+
+        // WireGuard would find a node that moved by its next packet, which may be a keepalive in 25 s.
+        var hasMoved = plan.HasMovedSince(_encrypted ?? plan);
+        _encrypted = plan;
+        if (!hasMoved && await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["show", name, "dump"], "", ct) is { IsOk: true } shown && plan.IsIn(shown.Output, secret))
             return false;
         var set = await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["syncconf", name, "/dev/stdin"], plan.Configuration(secret), ct);
         if (set is not { IsOk: true })
