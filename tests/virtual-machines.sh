@@ -40,7 +40,7 @@ tell() {
 the_machines_boot() {
   for number in 1 2; do eventually $number 'docker version'; done
   docker save busybox:1.36 | on 1 'docker load -q'
-  for number in 1 2; do on $number 'fallocate -l 256M /swap; chmod 600 /swap; mkswap -q /swap; swapon /swap'; done
+  for number in 1 2; do on $number 'fallocate -l 256M /swap; chmod 600 /swap; mkswap -q /swap; echo /swap none swap defaults 0 0 >>/etc/fstab; swapon /swap'; done
 }
 
 the_package_runs_a_server_under_systemd() {
