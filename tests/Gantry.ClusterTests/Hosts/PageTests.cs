@@ -125,6 +125,10 @@ public sealed class PageTests
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Drain" }).ClickAsync();
         await State("drained").WaitForAsync();
 
+        await browser.OpenAsync("stacks/shop");
+        foreach (var name in (string[])["shop_default", "shop_data"])
+            await page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).WaitForAsync();
+
         await InspectPagesAsync("busy", [.. Lists, "stacks/shop", "stacks/shop?tab=history", "services/shop_web", "services/shop_web?tab=logs", "services/shop_web?tab=settings", "deploy/shop", "nodes/m1", "jobs?job=shop_report", "secrets?name=api_key"]);
 
         await Button("Log out").ClickAsync();
