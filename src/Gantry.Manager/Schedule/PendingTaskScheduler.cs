@@ -101,7 +101,7 @@ internal sealed class PendingTaskScheduler
             .Select(ofNode => ofNode.First())
             .ToList();
         var rest = unavailable.Count > MostRefusalsTold ? $"; and {unavailable.Count - MostRefusalsTold} more" : "";
-        return unavailable.Count == 0 ? null : $"waiting for a node: {string.Join("; ", unavailable.Take(MostRefusalsTold))}{rest}";
+        return unavailable.Count == 0 ? null : $"waiting for a node: {Words(unavailable.Take(MostRefusalsTold))}{rest}";
     }
 
     private static EligibleNodes EligibleFor(Snapshot state, Service service)
@@ -233,6 +233,9 @@ internal sealed class PendingTaskScheduler
 
     // A few nodes are listed with their numbers; for many only the summary is shown, and explain lists the rest.
     private static string Words(PlacementDecision.Unschedulable unplaced) => unplaced.Refusals.Count is > 0 and <= MostRefusalsTold
-        ? string.Join("; ", unplaced.Refusals)
+        ? Words(unplaced.Refusals)
         : unplaced.Summary;
+
+    private static string Words(IEnumerable<PlacementRejection> refusals) =>
+        string.Join("; ", refusals.GroupBy(r => r.Reason, r => r.Node).Select(same => $"{string.Join(", ", same)}: {same.Key}"));
 }

@@ -42,7 +42,7 @@ public sealed class AffinityTests
         Place();
 
         Assert.Equal(
-            "n1: affinity: needs a task of shop_web, has none; n2: affinity: needs a task of shop_web, has none; n3: affinity: needs a task of shop_web, has none",
+            "n1, n2, n3: affinity: needs a task of shop_web, has none",
             _tx.Find(api)!.Observed.Message);
     }
 
@@ -59,7 +59,7 @@ public sealed class AffinityTests
         var second = Waiting("api", slot: 2);
         Place();
 
-        Assert.Contains("n2: anti-affinity: must not run with shop_web, has 1 of its tasks", _tx.Find(second)!.Observed.Message, StringComparison.Ordinal);
+        Assert.Contains("n1, n2, n3: anti-affinity: must not run with shop_web, has 1 of its tasks", _tx.Find(second)!.Observed.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class AffinityTests
         Running("api", _tx.State.FindNode("n3")!);
         var third = Waiting("web", slot: 3);
         Place();
-        Assert.Contains("n1: anti-affinity of shop_api: has 1 of its tasks, which must not run with shop_web", _tx.Find(third)!.Observed.Message, StringComparison.Ordinal);
+        Assert.Contains("n1, n2, n3: anti-affinity of shop_api: has 1 of its tasks, which must not run with shop_web", _tx.Find(third)!.Observed.Message, StringComparison.Ordinal);
     }
 
     [Fact]
