@@ -43,9 +43,9 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         " failed: The health check failed: no database.",
         """ "phase": "healthCheck" """, """ "healthOutput": "no database\n" """)]
     [InlineData(
-        """command: [sh, -c, "sleep 3; echo lost the database; exit 7"]""",
+        """command: [sh, -c, "sleep 3; seq 30; echo lost the database; exit 7"]""",
         " failed: Exited with code 7.",
-        """ "phase": "run" """, """ "exitCode": 7 """, """ "output": "lost the database" """)]
+        """ "phase": "run" """, """ "exitCode": 7 """, """ "output": "12\n13\n14\n15\n16\n17\n18\n19\n20\n21\n22\n23\n24\n25\n26\n27\n28\n29\n30\nlost the database" """)]
     [InlineData(
         "command: tail /dev/zero, deploy: {resources: {limits: {memory: 16M}}}",
         " failed: Killed for exceeding its memory limit (exit code 137).",

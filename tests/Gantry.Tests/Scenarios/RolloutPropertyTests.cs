@@ -1,5 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
+using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Scenarios;
@@ -22,6 +23,20 @@ public sealed class RolloutPropertyTests
             await UpdateAsync(seed, release);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("strategy: canary, steps: [{percent: 30, pause: 3s}, {percent: 60, pause: 2s}]")]
+    [InlineData("strategy: blue-green, keep_old: 4s")]
+    public async Task An_update_and_its_rollback_do_so_too_when_the_manager_restarts_after_each_step(string release)
+    {
+        var restarts = new List<Service>();
+        for (var seed = 0; seed < Updates / 3; seed++)
+            await UpdateAsync(seed, release, restarts);
+
+        Assert.Contains(restarts, during => during.Rollout is { IsRollback: false });
+        Assert.Contains(restarts, during => during.IsRollingBack);
+    }
+
     [Fact]
     public async Task Each_of_many_tasks_that_fail_at_once_is_on_the_record_with_its_exit_code()
     {
@@ -36,7 +51,8 @@ public sealed class RolloutPropertyTests
         Assert.Equal(Enumerable.Repeat<int?>(1, 30), deployment.Failures.Select(f => f.ExitCode));
     }
 
-    private static async Task UpdateAsync(int seed, string release)
+    /// <param name="restarts">Gets the service as it is at each restart of the manager; null: there are none.</param>
+    private static async Task UpdateAsync(int seed, string release, List<Service>? restarts = null)
     {
         var random = new Random(seed);
         var (replicas, parallelism, order) = (random.Next(1, 7), random.Next(0, 4), random.GetItems(["", "order: start-first, ", "order: stop-first, "], 1)[0]);
@@ -62,6 +78,7 @@ public sealed class RolloutPropertyTests
             if (isCanary && service is { IsRollingBack: false, Rollout: { StepsDone: 0 } rollout })
                 Assert.True(running.Count(t => t.Revision == rollout.ToRevision) <= Math.Ceiling(0.3 * replicas), $"{story}: more than the first step allows are new\n{Told(state)}");
         };
+        cluster.BeforeRestart = restarts is null ? null : state => restarts.Add(state.Services.Single());
         await DeployAsync(image, "2");
         if (random.Next(3) == 0)
         {

@@ -47,6 +47,9 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     /// <summary>Called with the state after each decision, and after the workers have followed it.</summary>
     public Action<Snapshot>? Seen { get; set; }
 
+    /// <summary>If set, the manager is replaced by a new one after each round that changed the state; called with that state.</summary>
+    public Action<Snapshot>? BeforeRestart { get; set; }
+
     private DateTimeOffset Now => _manager.Clock.GetUtcNow();
 
     /// <param name="limits">Null: as large as the memory backend takes them.</param>
@@ -229,8 +232,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             case "away":
                 // The manager is stopped, and started again after so long.
                 _time.Advance(TimeSpan.FromSeconds(seconds));
-                _manager.Dispose();
-                _manager = new ScenarioManager(_store, _ids, _time);
+                RestartManager();
                 break;
             case "clock":
                 _time.SetClock(TimeSpan.FromSeconds(seconds));
@@ -241,6 +243,12 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         }
 
         await SettleAsync(ct);
+    }
+
+    private void RestartManager()
+    {
+        _manager.Dispose();
+        _manager = new ScenarioManager(_store, _ids, _time);
     }
 
     private async Task AdvanceAsync(double seconds, CancellationToken ct)
@@ -268,6 +276,12 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             {
                 // As in a real cluster, where no two rounds see the same time.
                 _time.Advance(TimeSpan.FromMilliseconds(1));
+                if (BeforeRestart is not null)
+                {
+                    BeforeRestart(_store.Current);
+                    RestartManager();
+                }
+
                 continue;
             }
 

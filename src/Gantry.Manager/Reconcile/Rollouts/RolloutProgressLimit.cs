@@ -28,7 +28,7 @@ internal static class RolloutProgressLimit
 
     /// <summary>Whether it is a canary that has not passed its last step. It waits there although all tasks may be new, as the only one of a service is.</summary>
     public static bool HasStepsLeft(Service service, Rollout? rollout) =>
-        service.Release.Strategy == ReleaseStrategy.Canary && !service.IsRollingBack && rollout?.StepsDone < service.Release.Steps.Count;
+        service.Release.Strategy == ReleaseStrategy.Canary && !service.IsRollingBack && rollout is { IsRollback: false } && rollout.StepsDone < service.Release.Steps.Count;
 
     /// <summary>Whether an old task may stop although its replacement works.</summary>
     public static bool MayStopOld(ReconcileContext context, Service service)
@@ -71,7 +71,11 @@ internal static class RolloutProgressLimit
 
         if (rollout.StepReachedAt + step.Pause is not { } end)
             return [];
-        if (end <= context.Now)
+
+        // The pause is a window in which the canaries must stay in service. If one has not, the step has to be reached again.
+        if (!canaries.All(slot => slot.Current(service.Revision) is { IsInService: true }))
+            Put(context, service, rollout with { StepReachedAt = null, ProgressAt = context.Now });
+        else if (end <= context.Now)
             Put(context, service, rollout with { StepsDone = rollout.StepsDone + 1, StepReachedAt = null, ProgressAt = context.Now });
         else
             context.Schedule.Schedule(service.Id, end);

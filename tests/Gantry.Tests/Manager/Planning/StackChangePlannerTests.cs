@@ -19,7 +19,7 @@ public sealed class StackChangePlannerTests
     [InlineData(SchedulingStrategy.Binpack)]
     [InlineData(SchedulingStrategy.RoundRobin)]
     [InlineData(SchedulingStrategy.Epvm)]
-    public async Task What_a_plan_predicts_is_what_a_deploy_does(SchedulingStrategy strategy)
+    public async Task What_a_plan_predicts_is_what_a_deploy_does_and_planning_again_gives_nothing(SchedulingStrategy strategy)
     {
         List<string> wrong = [];
         for (var seed = 0; seed < Clusters; seed++)
@@ -58,6 +58,8 @@ public sealed class StackChangePlannerTests
 
         var actual = ConvergedCluster.Placed(cluster.Store.Current, "shop");
         var predicted = Predicted(before, plan);
+        var again = StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, next), ConvergedCluster.Now, IdGenerator.Seeded(seed + 3_000_000))!;
+        Assert.True(again.IsEmpty, $"Seed {seed} with {strategy}: the same files again would change {string.Join(", ", again.Services.Where(s => s.Kind != PlannedChangeType.None).Select(s => $"{s.Kind} {s.Service}"))}.");
         return Same(predicted, actual) ? [] : [$"Seed {seed} with {strategy}: predicted {Text(predicted)}, actual {Text(actual)}."];
     }
 
