@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Model.Networks;
 
 namespace Gantry.Ingress.Routing;
 
@@ -29,7 +30,7 @@ internal sealed class Destination : IDisposable
         _time = time;
         _ended = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         Ended = _ended.Token;
-        Prefix = $"http://{(address.Contains(':', StringComparison.Ordinal) ? $"[{address}]" : address)}:{port}/";
+        Prefix = $"http://{NetworkSubnetCalculator.JoinHostPort(address, port)}/";
         Id = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(Prefix)).AsSpan(0, 8));
         Client = new HttpMessageInvoker(new SocketsHttpHandler
         {

@@ -41,6 +41,9 @@ public static class NetworkSubnetCalculator
     /// <param name="text">An address, or a range in CIDR notation.</param>
     public static bool IsIpv6(string text) => text.Contains(':', StringComparison.Ordinal);
 
+    /// <summary>Writes <c>HOST:PORT</c>, with an IPv6 address in brackets.</summary>
+    public static string JoinHostPort(string host, int port) => IsIpv6(host) ? $"[{host}]:{port}" : $"{host}:{port}";
+
     /// <summary>The number of bits after the prefix.</summary>
     public static int HostBits(this IPNetwork range) => BitsOf(range.BaseAddress) - range.PrefixLength;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gantry.Model.Networks;
 using Gantry.Output;
 
 namespace Gantry.Client;
@@ -44,7 +45,7 @@ internal abstract record ApiAddress
 
     internal sealed record Https(string Host, int Port) : ApiAddress
     {
-        public string Authority => Host.Contains(':') ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+        public string Authority => NetworkSubnetCalculator.JoinHostPort(Host, Port);
 
         public override string ToString() => $"https://{Authority}";
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using Gantry.Model.Networks;
 using Gantry.Output;
 
 namespace Gantry.Remote;
@@ -77,7 +78,7 @@ internal sealed record SshTarget(string? User, string Host, int? Port)
     /// <summary>In ssh's form, without the port, which needs <c>-p</c>.</summary>
     public string Login => User is null ? Host : $"{User}@{Host}";
 
-    public override string ToString() => Port is null ? Login : $"{(User is null ? "" : $"{User}@")}{(Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host)}:{Port}";
+    public override string ToString() => Port is null ? Login : $"{(User is null ? "" : $"{User}@")}{NetworkSubnetCalculator.JoinHostPort(Host, Port.Value)}";
 }
 
 /// <summary>Reads the SSH host keys of a machine with ssh-keyscan.</summary>
