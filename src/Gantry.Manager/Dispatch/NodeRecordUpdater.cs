@@ -85,7 +85,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                 var next = WithState(tx, node, Learned(node, report), StateOf(node, report));
                 AddEvents(tx, node, next.HeldPorts);
                 if (next.RulesRepairedAt != node.RulesRepairedAt)
-                    tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRulesRepaired, $"Node {node.Name} restored firewall rules of Gantry that another program had changed.") { NodeId = node.Id });
+                    tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRulesRepaired, $"Node {node.Name} restored firewall rules or mesh settings of Gantry that another program had changed.") { NodeId = node.Id });
                 AddIngressEvent(tx, node, next.IngressProblem);
                 if (next != node)
                     tx.Put(next);

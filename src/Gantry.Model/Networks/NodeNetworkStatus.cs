@@ -12,7 +12,17 @@ public sealed record NodeNetworkStatus(IReadOnlyList<MeshPeer> Peers, IReadOnlyL
 
     /// <summary>Why the node cannot reach others or publish ports, for people; null if it can.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>Where the node's ingress leads requests; empty if it runs none.</summary>
+    public IReadOnlyList<IngressBackendStatus> Ingress { get; init => field = value ?? []; } = [];
+
+    /// <summary>Why requests do not reach the ingress, or not as its routes say, for people; null if they do.</summary>
+    public string? IngressProblem { get; init; }
 }
+
+/// <param name="Service">Full name.</param>
+/// <param name="Backends">One address for each task, without a port.</param>
+public sealed record IngressBackendStatus(string Service, IReadOnlyList<string> Backends);
 
 /// <summary>Another node, as reached through the mesh.</summary>
 /// <param name="Endpoint">Address and UDP port to which packets are sent; null without encryption.</param>

@@ -25,13 +25,20 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     /// <summary>While it starts.</summary>
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>An ingress that takes no configuration for so long is broken, and must not hold up every update in the cluster.</summary>
+    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(5);
+
     private static readonly string Program = IngressStatus.ProgramOf(Environment.ProcessPath ?? "");
 
     private readonly SemaphoreSlim _changed = new(0);
     private readonly IngressControlClient _control = new(folder);
+    private readonly Lock _lock = new();
+    private readonly ChangeSignal _applied = new();
 
     // Null until a manager has said what it should be: what runs stays as it is.
     private volatile IngressConfig? _wanted;
+    private (long Version, long Since)? _pending;
+    private volatile string? _sentHash;
     private int? _told;
     private int? _ending;
     private Process? _keeper;
@@ -43,19 +50,65 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     /// <summary>What it has answered since its process started.</summary>
     public IReadOnlyList<ServiceIngressTraffic> Traffic { get; private set; } = [];
 
-    public void Follow(IngressConfig config)
+    /// <summary>Completes when <see cref="AppliedOf"/> may have grown.</summary>
+    public Task AppliedChange => _applied.Next;
+
+    /// <param name="version">Of the assignments that brought it.</param>
+    public void Follow(IngressConfig config, long version)
     {
-        _wanted = config;
+        lock (_lock)
+        {
+            _wanted = config;
+            if (settings.IsOn)
+                _pending = _pending is var (earlier, since) ? (Math.Min(earlier, version), since) : (version, time.GetTimestamp());
+        }
+
         _changed.Release();
+    }
+
+    /// <returns>The newest version of the assignments, up to the given one, whose routes the ingress has too.</returns>
+    public long AppliedOf(long version)
+    {
+        lock (_lock)
+            return _pending is var (first, since) && time.GetElapsedTime(since) < LongestDelay ? Math.Min(version, first - 1) : version;
+    }
+
+    /// <summary>Asks the process where it leads requests.</summary>
+    /// <returns>No services and no problem if this node needs no ingress.</returns>
+    public async Task<(IReadOnlyList<IngressBackendService> Services, string? Problem)> ReadAsync(CancellationToken ct)
+    {
+        if (!settings.IsOn || _wanted is not { Services.Count: > 0 } wanted)
+            return ([], null);
+        return await _control.TryStatusAsync(ct) switch
+        {
+            null => ([], "The ingress does not respond. The log of the worker says why."),
+            { Config: var hash } when hash != _sentHash => ([], "The ingress has not applied its current routes."),
+            _ => (wanted.Services, Problem),
+        };
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            var isDone = _wanted is not { } wanted || await IsAsync(wanted, stoppingToken);
+            var wanted = _wanted;
+            var isDone = wanted is null || await IsAsync(wanted, stoppingToken);
+            if (isDone || wanted?.Services.Count == 0)
+                Acknowledge(wanted);
             await WaitAsync(isDone ? CheckPeriod : RetryPeriod, stoppingToken);
         }
+    }
+
+    private void Acknowledge(IngressConfig? applied)
+    {
+        lock (_lock)
+        {
+            if (_pending is null || !ReferenceEquals(applied, _wanted))
+                return;
+            _pending = null;
+        }
+
+        _applied.Raise();
     }
 
     /// <summary>Until something changes: also when the keeper ends, or requests would be refused for up to a second more.</summary>
@@ -127,7 +180,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
             return false;
         }
 
-        if (status.Config != IngressStatus.HashOf(wanted))
+        if (status.Config != (_sentHash = IngressStatus.HashOf(wanted)))
             status = await _control.TryApplyAsync(wanted, ct) ?? status;
         Traffic = status.Traffic;
         if (status.Program != Program && folder.Keeper is { } keeper && _told != keeper)
@@ -139,7 +192,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
             _ = Signal(keeper, Hangup);
         }
 
-        return status.Config == IngressStatus.HashOf(wanted);
+        return status.Config == _sentHash;
     }
 
     /// <summary>Another worker may have started it.</summary>

@@ -193,7 +193,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
             _ours = reading.Routes.Routes.Select(r => r.Key).ToHashSet();
             ipv6.Listen(_ours.Where(port => port is { HostIp: null, Protocol: PortProtocol.Tcp }).Select(port => port.Port).ToHashSet());
             published.Set(reading.Routes.Backends.Select(b => $"{b}").Except(AddressesWithout(reading.Held, known.Routes)).ToHashSet());
-            problem = reading.Problems.Count == 0 ? ports.Ipv6Problem : string.Join(' ', reading.Problems);
+            problem = string.Join(' ', reading.Problems.Append(ports.Ipv6Problem).OfType<string>()) is { Length: > 0 } all ? all : null;
         }
         catch (Exception failure) when (failure is NetworkingException or ArgumentException)
         {

@@ -6,20 +6,22 @@ using System.Text.RegularExpressions;
 using Gantry.Model.Networks;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Ingress;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>Reads how this node's names, virtual addresses and connections to other nodes really are.</summary>
-internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler routes, PortRouteReconciler ports, MeshReconciler mesh, DnsServer dns, NodeTaskReconciler tasks)
+/// <summary>Reads how this node's names, virtual addresses, ingress and connections to other nodes really are.</summary>
+internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler routes, PortRouteReconciler ports, MeshReconciler mesh, DnsServer dns, IngressProcessSupervisor ingress, NodeTaskReconciler tasks)
 {
     private static readonly TimeSpan PingWithin = TimeSpan.FromSeconds(2);
 
     public async Task<NodeNetworkStatus> ReadAsync(CancellationToken ct)
     {
         var targets = TargetsIn(await ports.ListAsync(ct));
+        var routed = await ingress.ReadAsync(ct);
         return new NodeNetworkStatus(
             await PeersAsync(ct),
             [
@@ -48,6 +50,8 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
             ])
         {
             Problem = mesh.Problem ?? routes.Problem,
+            Ingress = [.. routed.Services.Select(s => new IngressBackendStatus(s.FullName, s.Backends))],
+            IngressProblem = routed.Problem,
         };
     }
 

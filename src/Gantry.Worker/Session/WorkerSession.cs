@@ -138,7 +138,7 @@ internal sealed partial class WorkerSession(
             images.Keep(kept);
         _volumesToRemove = assignments.VolumesToRemove ?? _volumesToRemove;
         if (assignments.Ingress is { } routed)
-            ingress.Follow(routed);
+            ingress.Follow(routed, assignments.Version);
         await tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(assignments), ct);
         await mesh.FollowAsync(assignments.Mesh, ct);
 
@@ -168,12 +168,12 @@ internal sealed partial class WorkerSession(
         while (true)
         {
             // Read before the version, so that no change is missed: others may wait for this node.
-            var applied = routes.AppliedChange;
-            var said = await link.HeartbeatAsync(identity.Id, new Heartbeat(_term, routes.AppliedVersion), ct);
+            var (applied, routed) = (routes.AppliedChange, ingress.AppliedChange);
+            var said = await link.HeartbeatAsync(identity.Id, new Heartbeat(_term, ingress.AppliedOf(routes.AppliedVersion)), ct);
             contact.RecordContact();
             if (said.HeartbeatEvery is { } every && every > TimeSpan.Zero && every != timer.Period)
                 timer.Period = contact.HeartbeatEvery = every;
-            if (await Task.WhenAny(tick, applied) != tick)
+            if (await Task.WhenAny(tick, applied, routed) != tick)
                 continue;
             if (!await tick)
                 return;
@@ -191,7 +191,7 @@ internal sealed partial class WorkerSession(
             // Read before the state is checked, so that no change is missed: a deployment must learn of a held port
             // before it counts as done.
             var (held, engine, network, volume, image) = (routes.HeldChange, vitals.EngineTurn, node.Networks.NextMade, node.Volumes.NextMade, vitals.Images.Next);
-            var report = await vitals.ReportAsync(identity.Id, ct) with { HeldPorts = routes.Held, RulesRepairedAt = routes.RepairedAt, IngressProblem = ingress.Problem };
+            var report = await vitals.ReportAsync(identity.Id, ct) with { HeldPorts = routes.Held, RulesRepairedAt = Nullable.Compare(routes.RepairedAt, mesh.RepairedAt) > 0 ? routes.RepairedAt : mesh.RepairedAt, IngressProblem = ingress.Problem };
             var lasting = JsonWithoutDefaults.WriteBytes(report);
             var images = vitals.Images.Images;
             if (!lasting.AsSpan().SequenceEqual(told) || images != toldImages || time.GetElapsedTime(toldAt) >= UsagePeriod)

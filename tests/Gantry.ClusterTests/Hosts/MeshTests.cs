@@ -8,6 +8,9 @@ public sealed class MeshTests
     private const int Port = 8080;
     private const int OtherPort = 8081;
 
+    /// <summary>For a shell. <c>wg show interfaces</c> would also list those of other machines: they share their files.</summary>
+    private const string MeshLink = "$(ip -o route show | grep -o 'dev gantry[^ ]* scope link src' | head -n 1 | cut -d' ' -f2)";
+
     /// <summary>Services of one network on three machines, and one that is on that network but sends to others over its first.</summary>
     private const string Shop = """
         services:
@@ -84,10 +87,19 @@ public sealed class MeshTests
             () => cluster.StoryAsync("the packet rules are repaired"),
             Ct);
 
+        // The same for the mesh, within five seconds.
+        var events = await RepairsAsync();
+        await machines[1].Network.RunAsync(Ct, "sh", "-c", $"link={MeshLink}; wg set $link peer $(wg show $link peers | head -n 1) remove");
+        await Eventually.HoldsAsync(
+            async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2", TimeSpan.FromSeconds(5), () => cluster.StoryAsync("the mesh is repaired"), Ct);
+        await Eventually.HoldsAsync(async _ => await RepairsAsync() > events, Eventually.Patience, () => cluster.StoryAsync("an event tells of the repair"), Ct);
+
         // Without a virtual address, the name is that of the replicas.
         await cluster.Server.DeployAndWaitAsync(shop, Shop.Replace("{mode: global}", "{mode: global, endpoint_mode: dnsrr}", StringComparison.Ordinal), Ct);
         await Eventually.HoldsAsync(
             async ct => (await AddressesOfAsync(machines[1], shop, "web")).Count == machines.Count, Eventually.Patience, () => cluster.StoryAsync("the name resolves to all replicas"), Ct);
+
+        async Task<int> RepairsAsync() => (await cluster.GantryAsync(Ct, "events")).Output.Split("node.rules_repaired").Length;
 
         async Task CheckAsync(string stack, int port)
         {
@@ -101,6 +113,9 @@ public sealed class MeshTests
                 Assert.Equal(all, await AnswersAsync(() => AskAsync(machine, stack, ofAll)));
                 foreach (var address in addresses)
                     Assert.Equal(address, await AskAsync(machine, stack, address));
+
+                Assert.Equal([ofAll], await AddressesOfAsync(machine, stack, $"web.{stack}"));
+                Assert.Equal([ofAll], await AddressesOfAsync(machine, stack, $"web.{stack}.gantry.internal"));
 
                 // Neither stack reaches the other's.
                 var others = await AddressesOfAsync(machine, stranger, "tasks.web");
@@ -144,6 +159,41 @@ public sealed class MeshTests
 
         async Task<bool> AreAllReachedAsync(CancellationToken ct) =>
             await AddressesOfAsync(first, stack, "tasks.web") is { Count: 2 } both && both.SequenceEqual(await Task.WhenAll(both.Select(a => AskAsync(first, stack, a))));
+    }
+
+    [Fact]
+    public async Task A_machine_behind_nat_with_a_narrow_path_stays_reachable_while_its_peers_change()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        var (first, behind, stack) = (cluster.ServerMachine, cluster.Lab.Machines[1], RandomStack.Named("nat"));
+        await behind.Network.RunAsync(Ct, "nft", """
+            table ip router {
+              chain out { type filter hook postrouting priority 300; udp sport 51820 udp sport set 40000; }
+              chain in { type filter hook prerouting priority -350; udp dport 51820 drop; udp dport 40000 udp dport set 51820; }
+            }
+            """);
+        await first.Network.RunAsync(Ct, "ip", "route", "add", behind.Address, "dev", "eth0", "mtu", "1400");
+        await cluster.Server.DeployAndWaitAsync(stack, Shop, Ct);
+        var addresses = await AddressesOfAsync(behind, stack, "tasks.web");
+        await Eventually.HoldsAsync(async _ => addresses.SequenceEqual(await Task.WhenAll(addresses.Select(a => AskAsync(behind, stack, a)))), Eventually.Patience, () => cluster.StoryAsync("both replicas answer"), Ct);
+
+        // A subnet of its own gives each node further addresses, which the other one has to allow.
+        await cluster.Server.DeployAndWaitAsync(RandomStack.Named("own"), $"{Stranger}\n{WithSubnet}", Ct);
+
+        Assert.Contains($"{behind.Address}:40000", await first.Network.RunAsync(Ct, "sh", "-c", $"wg show {MeshLink} endpoints"), StringComparison.Ordinal);
+        await Eventually.HoldsAsync(
+            async ct => (await cluster.GantryAsync(ct, "network", "mesh")).Output.Split('\n').Any(l => l.Contains($"{behind.Address}:40000", StringComparison.Ordinal) && l.Contains("1320", StringComparison.Ordinal)),
+            Eventually.Patience,
+            () => cluster.StoryAsync("the mesh has the endpoint behind the router, and the MTU of the path"),
+            Ct);
+        var size = await ShellAsync(first, stack, "wc -c </bin/busybox");
+        foreach (var address in addresses)
+            Assert.Equal(size, await ShellAsync(first, stack, $"wget -q -O - http://{address}:{Port}/bin/busybox | wc -c"));
+
+        // The container on the other machine sees who asked.
+        var client = (await ShellAsync(first, stack, "hostname -i")).Split(' ');
+        var log = (await cluster.GantryAsync(Ct, "logs", $"{stack}_web")).Expect(0).Errors.Split('\n');
+        Assert.Equal(2, log.Count(l => l.Contains("/bin/busybox", StringComparison.Ordinal) && client.Any(a => l.Contains($"{a}]", StringComparison.Ordinal))));
     }
 
     /// <summary>A neighbour of the machines that sends to containers by way of one of them gets no answer.</summary>

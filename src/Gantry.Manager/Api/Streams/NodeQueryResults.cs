@@ -62,11 +62,17 @@ internal sealed class NetworkStatusCollector(ControlApiDependencies api)
 /// <summary>Compares where nodes lead clients with the containers that run. Pure.</summary>
 internal static class NetworkConsistencyCheck
 {
+    private const string Loopback = "127.0.0.1";
+
     public static IEnumerable<NetworkInconsistency> Of(Snapshot state, IReadOnlyList<NodeNetworkStatus> nodes)
     {
         var serving = state.Services.ToDictionary(
             s => s.FullName, s => ServiceTask.Serving(state.TasksOf(s.Id), s.ServingRevision).SelectMany(t => t.Observed.Addresses).Where(a => !NetworkSubnetCalculator.IsIpv6(a.Address)).ToList());
-        return nodes.SelectMany(node => OfMesh(node).Concat(OfContainers(state, node)).Concat(OfServices(state, node, nodes, serving)));
+        return
+            from node in nodes
+            let running = ReachableFrom(state, node, nodes)
+            from finding in OfMesh(node).Concat(OfContainers(state, node)).Concat(OfServices(state, node, running, serving)).Concat(OfIngress(state, node, running, serving))
+            select finding;
     }
 
     private static IEnumerable<NetworkInconsistency> OfMesh(NodeNetworkStatus node)
@@ -91,8 +97,8 @@ internal static class NetworkConsistencyCheck
                    node.Node, $"{task.Stack}_{task.Service}", $"{task.Name} should be running on {node.Node} with the IP address {address.Address}, but no container there has this address.");
     }
 
-    private static IEnumerable<NetworkInconsistency> OfServices(
-        Snapshot state, NodeNetworkStatus node, IReadOnlyList<NodeNetworkStatus> nodes, Dictionary<string, List<TaskAddress>> serving)
+    /// <returns>The addresses of the containers that run on this node, and on those that it reaches.</returns>
+    private static HashSet<string> ReachableFrom(Snapshot state, NodeNetworkStatus node, IReadOnlyList<NodeNetworkStatus> nodes)
     {
         var reachable = node.Peers.Where(p => p.RoundTripMilliseconds is not null).Select(p => p.Node).Append(node.Node).ToHashSet();
         var running = nodes.Where(n => reachable.Contains(n.Node)).SelectMany(n => n.Containers).Select(c => c.Address).ToHashSet();
@@ -100,6 +106,27 @@ internal static class NetworkConsistencyCheck
         // Of a node that did not respond, the manager's record is all that is known.
         var silent = reachable.Except(nodes.Select(n => n.Node)).Select(state.FindNode).OfType<Node>();
         running.UnionWith(silent.SelectMany(n => state.TasksOn(n.Id)).SelectMany(t => t.Observed.Addresses).Select(a => a.Address));
+        return running;
+    }
+
+    private static IEnumerable<NetworkInconsistency> OfIngress(Snapshot state, NodeNetworkStatus node, HashSet<string> running, Dictionary<string, List<TaskAddress>> serving)
+    {
+        if (node.IngressProblem is { } problem)
+            yield return new NetworkInconsistency(node.Node, null, $"{node.Node}: {problem}");
+
+        // A task has one backend, at any of its addresses. Without a network of the cluster it has none to compare.
+        foreach (var routed in node.Ingress.Where(r => !r.Backends.Contains(Loopback)))
+        {
+            var healthy = (serving.GetValueOrDefault(routed.Service) ?? []).Where(a => running.Contains(a.Address)).ToList();
+            var least = healthy.Where(a => state.FindNetwork(a.Network) is { Spec: { SpansNodes: true, Internal: false } }).CountBy(a => a.Network).Select(n => n.Value).DefaultIfEmpty().Max();
+            List<string> addresses = [.. healthy.Select(a => a.Address).Order(StringComparer.Ordinal)];
+            if (routed.Backends.Count < least || routed.Backends.Except(addresses).Any())
+                yield return new NetworkInconsistency(node.Node, routed.Service, $"On {node.Node}, the ingress forwards requests for {routed.Service} to {Text(routed.Backends)}, but its healthy replicas have {Text(addresses)}.");
+        }
+    }
+
+    private static IEnumerable<NetworkInconsistency> OfServices(Snapshot state, NodeNetworkStatus node, HashSet<string> running, Dictionary<string, List<TaskAddress>> serving)
+    {
         var own = node.Containers.Select(c => c.Address).ToHashSet();
         foreach (var answer in node.Services)
         {

@@ -42,18 +42,25 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
     public bool IsOwn(IPAddress address) => Own.Contains(address) || OwnBlocks.Any(b => IPNetwork.Parse(b).Contains(address));
 
     /// <summary>The configuration for <c>wg syncconf</c>.</summary>
-    public string Configuration(WireGuardKey key)
+    /// <param name="found">Public keys of peers that stay at the endpoint from which their packets come: behind NAT, it is not the one that they name.</param>
+    public string Configuration(WireGuardKey key, IReadOnlySet<string>? found = null)
     {
         var text = new StringBuilder($"[Interface]\nPrivateKey = {key.Private}\nListenPort = {key.Identity.Port}\n");
         foreach (var node in Others)
-            text.Append($"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", AllRangesOf(node))}\nEndpoint = {EndpointOf(node)}\nPersistentKeepalive = {KeepaliveSeconds}\n");
+            text.Append($"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", AllRangesOf(node))}\n{(found?.Contains(node.PublicKey ?? "") == true ? "" : $"Endpoint = {EndpointOf(node)}\n")}PersistentKeepalive = {KeepaliveSeconds}\n");
         return text.ToString();
     }
 
-    private static string EndpointOf(MeshNode node) => $"{(NetworkSubnetCalculator.IsIpv6(node.Address) ? $"[{node.Address}]" : node.Address)}:{node.Port}";
+    private static string EndpointOf(MeshNode node) => NetworkSubnetCalculator.JoinHostPort(node.Address, node.Port);
 
-    /// <summary>Whether a node that both plans know says that it is elsewhere now.</summary>
-    public bool HasMovedSince(MeshConfig before) => Others.Join(before.Others, n => n.Id, n => n.Id, (now, then) => EndpointOf(now) != EndpointOf(then)).Any(isMoved => isMoved);
+    /// <returns>Public keys of the nodes that both plans know, and that say that they are elsewhere now.</returns>
+    public IReadOnlyList<string> MovedSince(MeshConfig before) =>
+        [.. from now in Others join then in before.Others on now.Id equals then.Id where EndpointOf(now) != EndpointOf(then) select now.PublicKey ?? ""];
+
+    /// <returns>Public keys of the peers with which there has been a handshake.</returns>
+    /// <inheritdoc cref="IsIn" path="/param"/>
+    public static IEnumerable<string> FoundIn(string dump) =>
+        dump.Split('\n').Skip(1).Select(line => line.Split('\t')).Where(peer => peer is [_, _, _, _, not "0", ..]).Select(peer => peer[0]);
 
     private static string Sorted(IEnumerable<string> ranges) => string.Join(',', ranges.Order(StringComparer.Ordinal));
 

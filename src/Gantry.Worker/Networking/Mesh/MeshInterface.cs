@@ -32,6 +32,10 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     private bool _mayHaveLoopbackAddress = true;
     private MeshConfig? _encrypted;
 
+    // Of the other nodes, as their names resolved at the last change: a resolver that is away must not take the mesh down.
+    private IPAddress[] _addresses = [];
+    private int? _mtu;
+
     /// <summary>Name of the interface that leads to the other nodes.</summary>
     /// <exception cref="NetworkingException">The address of a node does not resolve.</exception>
     public async Task<string> NameForAsync(MeshConfig plan, CancellationToken ct) => plan.IsEncrypted ? name : (await PathToAsync(plan.Others[0], ct)).Device;
@@ -82,18 +86,29 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     private async Task<bool> EncryptAsync(MeshConfig plan, WireGuardKey secret, CancellationToken ct)
     {
         if (!Exists(name))
+        {
             await CreateAsync(ct);
+            _mtu = null;
+        }
 
         // WireGuard would find a node that moved by its next packet, which may be a keepalive in 25 s.
-        var hasMoved = plan.HasMovedSince(_encrypted ?? plan);
+        var moved = plan.MovedSince(_encrypted ?? plan);
+        var dump = await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["show", name, "dump"], "", ct) is { IsOk: true } shown ? shown.Output : "";
+        var isChanged = moved.Count > 0 || !plan.IsIn(dump, secret);
+        if (isChanged)
+            await SyncAsync(plan.Configuration(secret, MeshConfig.FoundIn(dump).Except(moved).ToHashSet()), ct);
+        if (isChanged || _encrypted is null)
+            _addresses = await Task.WhenAll(plan.Others.Select(node => AddressOfAsync(node, ct)));
         _encrypted = plan;
-        if (!hasMoved && await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["show", name, "dump"], "", ct) is { IsOk: true } shown && plan.IsIn(shown.Output, secret))
-            return false;
-        var set = await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["syncconf", name, "/dev/stdin"], plan.Configuration(secret), ct);
+        await FollowPathMtuAsync(ct);
+        return isChanged;
+    }
+
+    private async Task SyncAsync(string configuration, CancellationToken ct)
+    {
+        var set = await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["syncconf", name, "/dev/stdin"], configuration, ct);
         if (set is not { IsOk: true })
             throw new NetworkingException($"WireGuard cannot be set up: {set?.Errors.Trim() ?? "the wg command is missing"}. Containers on other nodes cannot be reached until this is fixed.");
-        await RunAsync(["link", "set", name, "mtu", $"{await MtuAsync(plan, ct)}"], ct);
-        return true;
     }
 
     // Kernels since 5.6 have WireGuard; on others the user-space program does the same, only slower.
@@ -146,26 +161,50 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     }
 
     // The smallest on the way to any node: a packet that is too large for one would be lost there.
-    private static async Task<int> MtuAsync(MeshConfig plan, CancellationToken ct)
+    private async Task FollowPathMtuAsync(CancellationToken ct)
     {
-        var mtu = DefaultMtu;
-        foreach (var node in plan.Others)
-            mtu = Math.Min(mtu, await MtuAsync((await PathToAsync(node, ct)).Device, ct));
-        return mtu - Overhead;
+        var mtu = _addresses.Select(PathMtuTo).Append(DefaultMtu).Min();
+        if (mtu == _mtu)
+            return;
+        await RunAsync(["link", "set", name, "mtu", $"{mtu - Overhead}"], ct);
+        _mtu = mtu;
     }
 
-    private static async Task<(IPAddress Address, string Device, bool IsDirect)> PathToAsync(MeshNode node, CancellationToken ct)
+    /// <summary>What the kernel knows: the MTU of the interface, of the route, or what a router on the way has reported. Sends nothing.</summary>
+    /// <returns>Null while there is no route.</returns>
+    private static int? PathMtuTo(IPAddress address)
     {
-        IPAddress address;
+        // source: ip(7) IP_MTU at IPPROTO_IP, ipv6(7) IPV6_MTU at IPPROTO_IPV6
+        var (level, option) = address.AddressFamily == AddressFamily.InterNetwork ? (0, 14) : (41, 24);
         try
         {
-            address = (await System.Net.Dns.GetHostAddressesAsync(node.Address, ct)).OrderBy(a => a.AddressFamily != AddressFamily.InterNetwork).First();
+            using var socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Connect(address, port: 9);
+            Span<byte> mtu = stackalloc byte[sizeof(int)];
+            socket.GetRawSocketOption(level, option, mtu);
+            return BitConverter.ToInt32(mtu);
+        }
+        catch (SocketException)
+        {
+            return null;
+        }
+    }
+
+    private static async Task<IPAddress> AddressOfAsync(MeshNode node, CancellationToken ct)
+    {
+        try
+        {
+            return (await System.Net.Dns.GetHostAddressesAsync(node.Address, ct)).OrderBy(a => a.AddressFamily != AddressFamily.InterNetwork).First();
         }
         catch (SocketException unknown)
         {
             throw new NetworkingException($"Node {node.Name} cannot be reached: its address {node.Address} does not resolve ({unknown.Message}).", unknown);
         }
+    }
 
+    private static async Task<(IPAddress Address, string Device, bool IsDirect)> PathToAsync(MeshNode node, CancellationToken ct)
+    {
+        var address = await AddressOfAsync(node, ct);
         var words = (await RunAsync(["-o", "route", "get", $"{address}"], ct)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var device = words[Array.IndexOf(words, "dev") + 1];
         return (address, device, !words.Contains("via"));

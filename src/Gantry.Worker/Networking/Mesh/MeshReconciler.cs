@@ -35,6 +35,9 @@ internal sealed partial class MeshReconciler(
     /// <summary>Why other nodes cannot be reached; null if they can, or there are none.</summary>
     public string? Problem => _problem;
 
+    /// <summary>When the mesh was last repaired after somebody else had changed it; null: never.</summary>
+    public DateTimeOffset? RepairedAt { get; private set; }
+
     /// <summary>Starts with the nodes that the previous process knew.</summary>
     public void Recall(AssignedMesh? mesh) => _assigned = mesh;
 
@@ -77,7 +80,7 @@ internal sealed partial class MeshReconciler(
             if (wanted is null)
                 await link.RemoveAsync(ct);
             else if (await link.ApplyAsync(wanted.Plan, ct) && isRepair)
-                LogRepaired();
+                RecordRepair();
             joined(_link = wanted);
             (_applied, _foreign, _problem) = (mesh, foreign, null);
         }
@@ -94,6 +97,12 @@ internal sealed partial class MeshReconciler(
                 LogFailed(failure.Message);
             _problem = failure.Message;
         }
+    }
+
+    private void RecordRepair()
+    {
+        RepairedAt = time.GetUtcNow();
+        LogRepaired();
     }
 
     /// <summary>Lets containers reach others of their own subnet that run on other nodes.</summary>
