@@ -76,6 +76,8 @@ internal static class BuildSectionMapper
                 SecretMountMapper.Undefined(item, "secret", source, scope.DeclaredSecrets.Keys);
             else if (declared.External)
                 item.Error("unsupported_value", $"{item.Path} refers to the external secret {ComposeProblemCollector.Quote(source)}. Images are built on the client, which cannot read the secrets of the cluster.", "Declare the secret with `file:` or `environment:` instead.");
+            else if (declared.Driver is not null)
+                item.Error("unsupported_value", $"{item.Path} refers to the secret {ComposeProblemCollector.Quote(source)}, which has a driver. Images are built on the client, which cannot ask the plug-ins of the nodes.", "Declare the secret with `file:` or `environment:`.");
             else
                 secrets.Add(new BuildSecret(declared.Name, draft.Target ?? source));
         }

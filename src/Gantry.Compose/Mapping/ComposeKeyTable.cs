@@ -163,6 +163,7 @@ internal static class SupportedComposeKeys
         CronPolicyMapper.Table,
         IngressRouteMapper.Table,
         IngressRouteMapper.Headers,
+        IngressRouteMapper.Health,
         IngressRouteMapper.Replace,
         IngressRouteMapper.Timeouts,
         JobPolicyMapper.Table,
@@ -201,8 +202,6 @@ internal static class UnsupportedKeys
     {
         [".models"] = "Run the model as a separate service, and pass its address to the other services with `environment`.",
         ["networks.*.ipam.options"] = "Gantry assigns addresses itself: only use `config` with a `subnet`.",
-        ["secrets.*.driver"] = "Gantry stores secrets itself: use `file`, `environment` or `external`.",
-        ["secrets.*.driver_opts"] = "Gantry stores secrets itself: use `file`, `environment` or `external`.",
         ["services.*.build.isolation"] = "Only supported for Windows containers: remove it.",
         ["services.*.build.secrets[].gid"] = "Set it in the Dockerfile: RUN --mount=type=secret,gid=…",
         ["services.*.build.secrets[].mode"] = "Set it in the Dockerfile: RUN --mount=type=secret,mode=…",

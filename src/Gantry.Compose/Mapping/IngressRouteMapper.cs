@@ -41,6 +41,14 @@ internal static class IngressRouteMapper
             ["with"] = static (d, v) => d.Value = d.Value with { With = v.Text() ?? "" },
         });
 
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressHealthCheck>> Health = new(
+        "services.*.x-gantry.ingress[].health",
+        new Dictionary<string, Action<ImmutableRecordBuilder<IngressHealthCheck>, YamlValue>>
+        {
+            ["interval"] = static (d, v) => d.Value = d.Value with { Interval = v.Duration() ?? d.Value.Interval },
+            ["path"] = static (d, v) => d.Value = d.Value with { Path = v.Word() ?? d.Value.Path },
+        });
+
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> Timeouts = new(
         "services.*.x-gantry.ingress[].timeouts",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
@@ -57,6 +65,7 @@ internal static class IngressRouteMapper
             ["basic_auth"] = static (d, v) => d.Value = d.Value with { BasicAuth = v.Word() },
             ["deny"] = static (d, v) => d.Value = d.Value with { Deny = [.. Ranges(v)] },
             ["headers"] = static (d, v) => Headers.Read(v, d),
+            ["health"] = static (d, v) => d.Value = d.Value with { Health = HealthOf(v) },
             ["host"] = static (d, v) => d.Value = d.Value with { Hosts = [.. d.Value.Hosts, .. Hosts(v)] },
             ["hosts"] = static (d, v) => d.Value = d.Value with { Hosts = [.. d.Value.Hosts, .. Hosts(v)] },
             ["maintenance"] = static (d, v) => d.Value = d.Value with { Maintenance = MaintenanceOf(v) },
@@ -137,6 +146,17 @@ internal static class IngressRouteMapper
             else
                 value.Error("bad_path", $"{value.Path} must be a path prefix that starts with '/', but it is {ComposeProblemCollector.Quote(word)}.", "For example /api, which also matches /api/users.");
         }
+    }
+
+    private static IngressHealthCheck HealthOf(YamlValue value)
+    {
+        var draft = new ImmutableRecordBuilder<IngressHealthCheck>(IngressHealthCheck.Default);
+        Health.Read(value, draft);
+        if (!IsPath(draft.Value.Path))
+            value.Error("bad_path", $"{value.Path}.path must be a path that starts with '/', but it is {ComposeProblemCollector.Quote(draft.Value.Path)}.", "For example /healthz.");
+        if (draft.Value.Interval < TimeSpan.FromSeconds(1) || draft.Value.Interval > TimeSpan.FromHours(1))
+            value.Error("bad_duration", $"{value.Path}.interval must be from 1s to 1h.", "For example 10s.");
+        return draft.Value;
     }
 
     private static IEnumerable<string> Ranges(YamlValue value)

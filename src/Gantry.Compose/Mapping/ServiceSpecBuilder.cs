@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Net;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
@@ -37,7 +38,7 @@ internal sealed class ServiceSpecBuilder(
             Mounts = mounts,
             VolumesFrom = _unnamedFrom?.From,
             Namespaces = new SidecarMapper(draft, active).Namespaces(),
-            Secrets = Expanded(draft.Container.Secrets, draft.Scope.DeclaredSecrets.Values.Where(s => s.TemplateDriver is not null).Select(s => s.Name)),
+            Secrets = Expanded([.. draft.Container.Secrets.Select(WithDriver)], draft.Scope.DeclaredSecrets.Values.Where(s => s.TemplateDriver is not null).Select(s => s.Name)),
             Configs = Expanded(draft.Container.Configs, draft.Scope.DeclaredConfigs.Values.Where(c => c.TemplateDriver is not null).Select(c => c.Name)),
             Networks = Networks(),
             Limits = limits,
@@ -145,6 +146,16 @@ internal sealed class ServiceSpecBuilder(
 
             Take(other, readOnly || onlyRead, taken, seen);
         }
+    }
+
+    private SecretOrConfigMount WithDriver(SecretOrConfigMount grant)
+    {
+        if (draft.Scope.DeclaredSecrets.Values.FirstOrDefault(s => s.Name == grant.Source) is not { Driver: { } driver } secret)
+            return grant;
+        var labels = new SortedDictionary<string, string>(secret.Labels.ToDictionary(), StringComparer.Ordinal);
+        foreach (var (key, value) in secret.DriverOptions ?? ReadOnlyDictionary<string, string>.Empty)
+            labels[key] = value;
+        return grant with { Driver = new SecretDriver(driver, labels, SwarmTemplateValidator.LabelsOf(draft)) };
     }
 
     private List<SecretOrConfigMount> Expanded(IReadOnlyList<SecretOrConfigMount> grants, IEnumerable<string> templates)

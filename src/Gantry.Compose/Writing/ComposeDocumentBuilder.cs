@@ -97,6 +97,8 @@ internal static class ComposeDocumentBuilder
     private static JsonObject SecretTree(SecretSpec secret) => secret.External
         ? new JsonObject { ["external"] = true, ["name"] = secret.Name }
         : new JsonObject { ["name"] = secret.Name }
+            .Add("driver", secret.Driver is not null, () => Text(secret.Driver!))
+            .Add("driver_opts", secret.DriverOptions?.Count > 0, () => Texts(secret.DriverOptions!))
             .Add("environment", secret.Environment is not null, () => Text(secret.Environment!))
             .Add("file", secret.File is not null, () => Text(secret.File!))
             .Add("labels", secret.Labels.Count > 0, () => Texts(secret.Labels))

@@ -260,6 +260,7 @@ internal static class IngressRouteWriter
             .Add("response", route.ResponseTimeout > TimeSpan.Zero, () => Duration(route.ResponseTimeout));
         return tree
             .Add("headers", headers.Count > 0, () => headers)
+            .Add("health", route.Health is not null, () => new JsonObject { ["interval"] = Duration(route.Health!.Interval), ["path"] = Text(route.Health.Path) })
             .Add("policy", route.Policy != LoadBalancingPolicy.RoundRobin, () => IngressRouteMapper.Policies.First(p => p.Value == route.Policy).Key)
             .Add("protocol", route.IsH2c, () => "h2c")
             .Add("redirect", route.RedirectTo is not null, () => Text(route.RedirectTo!))

@@ -12,7 +12,12 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
 
     public string Service => service;
 
-    public bool IsEmpty => destinations.Count == 0;
+    public bool IsEmpty => Healthy.Count == 0;
+
+    /// <summary>One for each destination. Null: the route has no health check.</summary>
+    public IReadOnlyList<DestinationHealthCheck>? Checks { get; init; }
+
+    private IReadOnlyList<Destination> Healthy => Checks is null ? destinations : [.. Checks.Where(c => c.IsHealthy).Select(c => c.Destination)];
 
     public LoadBalancingPolicy Policy { get; init; }
 
@@ -25,7 +30,7 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
     /// <returns>Null if there is none left.</returns>
     public Destination? Choose(IPAddress? client, string? preferred, IReadOnlyCollection<Destination> tried)
     {
-        var left = tried.Count == 0 ? destinations : [.. destinations.Except(tried)];
+        var left = tried.Count == 0 ? Healthy : [.. Healthy.Except(tried)];
         if (left.Any(d => d.IsFailing) && left.Where(d => !d.IsFailing).ToList() is { Count: > 0 } working)
             left = working;
         if (left.Count <= 1)
@@ -58,3 +63,69 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
 
     private static uint HashOf(IPAddress? client) => BitConverter.ToUInt32(SHA256.HashData((client ?? IPAddress.None).GetAddressBytes()));
 }
+
+/// <summary>Asks one task again and again whether it can answer a route, until it is disposed.</summary>
+internal sealed class DestinationHealthCheck : IDisposable
+{
+    private readonly CancellationTokenSource _ended = new();
+
+    // The task is ready, or it would not be here: waiting for a first answer would leave an update without any task.
+    private volatile bool _isHealthy = true;
+
+    public DestinationHealthCheck(Destination destination, HealthCheckRequest request, TimeProvider time)
+    {
+        Destination = destination;
+        _ = RunAsync(request, time, _ended.Token);
+    }
+
+    public Destination Destination { get; }
+
+    public bool IsHealthy => _isHealthy;
+
+    public void Dispose()
+    {
+        _ended.Cancel();
+        _ended.Dispose();
+    }
+
+    private async Task RunAsync(HealthCheckRequest request, TimeProvider time, CancellationToken ct)
+    {
+        using var timer = new PeriodicTimer(request.Check.Interval, time);
+        using var stop = ct.Register(timer.Dispose);
+        do
+        {
+            using var late = new CancellationTokenSource(request.Check.Interval, time);
+            _isHealthy = await PassesAsync(request, late.Token);
+        }
+        while (await timer.WaitForNextTickAsync(CancellationToken.None));
+    }
+
+    private async Task<bool> PassesAsync(HealthCheckRequest request, CancellationToken ct)
+    {
+        if (!Destination.TryBegin())
+            return false;
+        try
+        {
+            using var message = new HttpRequestMessage(HttpMethod.Get, Destination.Prefix + request.Check.Path[1..])
+            {
+                Headers = { Host = request.Host },
+                Version = request.IsH2c ? HttpVersion.Version20 : HttpVersion.Version11,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
+            using var response = await Destination.Client.SendAsync(message, ct);
+            return response.StatusCode < HttpStatusCode.BadRequest;
+        }
+        catch (Exception)
+        {
+            // Loop boundary: however it failed, the task has not answered, and the next check must come.
+            return false;
+        }
+        finally
+        {
+            Destination.End();
+        }
+    }
+}
+
+/// <param name="Host">A host of the route, since programs refuse names that they do not know. Null: the task's address.</param>
+internal sealed record HealthCheckRequest(IngressHealthCheck Check, string? Host, bool IsH2c);

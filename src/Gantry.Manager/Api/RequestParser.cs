@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using Gantry.Manager.Control;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Services;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
@@ -68,7 +69,7 @@ internal static class RequestParser
 
         /// <inheritdoc cref="Caller.RefuseUse"/>
         /// <exception cref="ApiProblemException">They may not.</exception>
-        public void RefuseUse(IEnumerable<string> reach)
+        public void RefuseUse(IEnumerable<Privilege> reach)
         {
             if (http.Features.GetRequiredFeature<Caller>().RefuseUse(reach) is { } forbidden)
                 throw ApiProblemFactory.Forbidden(forbidden.Reason);

@@ -44,6 +44,7 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         // URLs end up in logs, histories and proxies: a token in one is no longer secret.
         if (http.Request.QueryString.HasValue && http.Request.Query.Keys.Any(IsTokenName))
             throw ApiProblemFactory.Unauthorized("Tokens in the URL are not accepted, because URLs end up in logs. Replace this token, and send the new one as 'Authorization: Bearer TOKEN'.");
+        RefuseTwoLengths(http);
 
         // There is no route, or the one for 'wrong method': nothing to protect.
         if (http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>() is not { } rule)
@@ -68,7 +69,7 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
 
     private void EndIfRefused(HttpContext http, CredentialId credential, Caller begun)
     {
-        if (credentials.Now(credential) is not { } now || now.In(begun.Stack) < begun.Access || begun.Stacks.Any(s => now.In(s.Key) < s.Value))
+        if (credentials.Now(credential) is not { } now || now.In(begun.Stack) < begun.Access || begun.Stacks.Any(s => now.In(s.Key) < s.Value) || begun.AllowRules.Except(now.AllowRules).Any())
             http.Abort();
     }
 
@@ -150,6 +151,16 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
             return caller;
         refused(node, rule.Access == AccessLevel.Node ? "another's link" : "control API", $"It requested {asked}.");
         throw ApiProblemFactory.Forbidden($"The certificate of a node only gives access to the worker API of that node, but node {node} requested {asked}. This was recorded as an event.");
+    }
+
+    // A proxy in front may have believed the other length, and what follows would then be a request that it never saw. Kestrel keeps the
+    // Content-Length of a chunked request under another name.
+    private static void RefuseTwoLengths(HttpContext http)
+    {
+        if (http.Request.Headers.TransferEncoding.Count == 0 || !http.Request.Headers.ContainsKey("X-Content-Length"))
+            return;
+        http.Response.Headers.Connection = "close";
+        throw ApiProblemFactory.InvalidRequest("The request has both Content-Length and Transfer-Encoding. Send only one of them.");
     }
 
     // If a misspelt dryRun were ignored, the change would really be made.

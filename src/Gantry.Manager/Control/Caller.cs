@@ -12,6 +12,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <summary>What they may do in single stacks beyond <see cref="Access"/>. Empty: nothing more.</summary>
     public IReadOnlyDictionary<string, AccessLevel> Stacks { get; init; } = ReadOnlyDictionary<string, AccessLevel>.Empty;
 
+    /// <summary>What they may deploy without the role operator, each a <see cref="Privilege.Rule"/>.</summary>
+    public IReadOnlyList<string> AllowRules { get; init; } = [];
+
     /// <summary>From where the request came, an IP address; <c>local</c> for the server's socket.</summary>
     public string? Address { get; init; }
 
@@ -47,9 +50,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// </summary>
     /// <param name="reach">The result of <see cref="StackHostPrivilegeDetector"/>.</param>
     /// <returns>Null when they may, or when no special access is needed.</returns>
-    public StackChangeOutcome.Forbidden? RefuseReach(IEnumerable<string> reach) =>
-        Access < AccessLevel.Operate && HostPrivilegeDetector.Text(reach) is { Length: > 0 } fields
-            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to deploy stacks that need access to the nodes themselves: {fields}. Remove these settings, or ask a user with the role operator to deploy the stack.")
+    public StackChangeOutcome.Forbidden? RefuseReach(IEnumerable<Privilege> reach) =>
+        NotAllowed(reach) is { Count: > 0 } refused
+            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Text(refused)}. Remove these settings, or ask a user with the role operator to deploy the stack. {RuleHint(refused)}")
             : null;
 
     /// <summary>
@@ -57,18 +60,24 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// shell in one, they would have that access too.
     /// </summary>
     /// <inheritdoc cref="RefuseReach"/>
-    public StackChangeOutcome.Forbidden? RefuseUse(IEnumerable<string> reach) =>
-        Access < AccessLevel.Operate && HostPrivilegeDetector.Text(reach) is { Length: > 0 } fields
-            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {fields}. Ask a user with the role operator.")
+    public StackChangeOutcome.Forbidden? RefuseUse(IEnumerable<Privilege> reach) =>
+        NotAllowed(reach) is { Count: > 0 } refused
+            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Text(refused)}. Ask a user with the role operator. {RuleHint(refused)}")
             : null;
 
     /// <summary>Checks whether somebody with a role in one stack may deploy what uses things of others.</summary>
     /// <param name="foreign">The result of <see cref="CrossStackReferenceFinder"/>.</param>
     /// <returns>Null when they may.</returns>
-    public StackChangeOutcome.Forbidden? RefuseForeign(IEnumerable<string> foreign) =>
-        Stack is not null && Access < AccessLevel.Operate && string.Join("; ", foreign) is { Length: > 0 } fields
-            ? new StackChangeOutcome.Forbidden($"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {fields}. Remove them, or ask a user with a role in the whole cluster to deploy the stack.")
+    public StackChangeOutcome.Forbidden? RefuseForeign(IEnumerable<Privilege> foreign) =>
+        Stack is not null && NotAllowed(foreign) is { Count: > 0 } refused
+            ? new StackChangeOutcome.Forbidden($"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Text(refused)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {RuleHint(refused)}")
             : null;
+
+    private List<Privilege> NotAllowed(IEnumerable<Privilege> privileges) => Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
+
+    // To be pasted into an administrator's shell, and the values are the caller's: they are quoted.
+    private string RuleHint(List<Privilege> refused) =>
+        $"An administrator can allow it with: gantry user update {Name} {string.Join(' ', refused.Select(p => $"--allow-add '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
 }
 
 /// <summary>The access level that a route requires. Each level includes those before it.</summary>

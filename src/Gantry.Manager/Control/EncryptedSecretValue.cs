@@ -25,7 +25,7 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
     public IReadOnlyList<EncryptedSecretValue> Read(StackSpec stack, Bundle bundle, List<string> problems)
     {
         var drafts = new List<EncryptedSecretValue>();
-        foreach (var secret in stack.Secrets.Where(s => !s.External && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)))
+        foreach (var secret in stack.Secrets.Where(s => s is { External: false, Driver: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)))
             Add(SecretKind.Secret, secret.Name, ValueOf(secret.File, secret.Environment, content: null), secret.Labels);
         foreach (var config in stack.Configs.Where(c => !c.External && SecretVersionSelector.IsUsed(stack, SecretKind.Config, c.Name)))
             Add(SecretKind.Config, config.Name, ValueOf(config.File, config.Environment, config.Content), config.Labels);
@@ -82,7 +82,7 @@ internal static class SecretVersionSelector
         {
             Container = service.Container with
             {
-                Secrets = [.. service.Container.Secrets.Select(g => g with { Version = VersionOf(SecretKind.Secret, g.Source) })],
+                Secrets = [.. service.Container.Secrets.Select(g => g.Driver is null ? g with { Version = VersionOf(SecretKind.Secret, g.Source) } : g)],
                 Configs = [.. service.Container.Configs.Select(g => g with { Version = VersionOf(SecretKind.Config, g.Source) })],
             },
         };

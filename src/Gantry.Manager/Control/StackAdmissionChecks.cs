@@ -217,13 +217,16 @@ internal static class StackResourceClaimCollector
             .Concat(stack.Networks.Where(n => !n.External).Select(n => new ExclusiveResourceClaim($"network {n.Name}")))
             .Concat(stack.Networks.Where(n => !n.External && n.Subnet is not null).Select(n => new ExclusiveResourceClaim($"subnet {n.Subnet}")))
             .Concat(stack.Volumes.Where(v => !v.External).Select(v => new ExclusiveResourceClaim($"volume {v.Name}")))
-            .Concat(stack.Services.SelectMany(s => s.Ingress).SelectMany(r => r.Claims).Select(c => new ExclusiveResourceClaim($"the route {c}")))
+            .Concat(stack.Services.SelectMany(s => s.Ingress).SelectMany(ClaimsOf).Select(c => new ExclusiveResourceClaim(c)))
             .Concat(
                 from service in stack.Services
                 from address in service.Container.FixedAddresses()
                 select new ExclusiveResourceClaim($"address {address.Address} of network {address.Network}"))
             .Distinct(),
     ];
+
+    // Browsers trust all paths of a host alike: another stack with /login there would get its passwords and cookies.
+    private static IEnumerable<string> ClaimsOf(IngressRoute route) => route.Claims.Select(c => $"the route {c}").Concat(route.Hosts.Select(h => $"the host {h}"));
 }
 
 /// <summary>Finds routes of a stack that would answer nothing, or not as its file says. Pure.</summary>
@@ -238,7 +241,9 @@ internal static class IngressRouteValidator
         {
             if (route.Tls is { } name and not (IngressTlsKeywords.Auto or IngressTlsKeywords.Internal) && state.FindCertificate(name) is null)
                 yield return $"Service '{service}' needs the certificate '{name}', which does not exist. Store it with 'gantry certificate create {name} --cert FILE --key FILE', or use tls: auto or internal.";
-            if (route.BasicAuth is { } secret && state.FindSecret(SecretKind.Secret, secret) is null && !stack.Secrets.Any(s => s.Name == secret && !s.External))
+            if (stack.Secrets.Any(s => s.Name == route.BasicAuth && s.Driver is not null))
+                yield return $"Service '{service}' uses the secret '{route.BasicAuth}' for basic_auth, but it has a driver, and plug-ins give values only to tasks. Declare it with 'file', 'environment' or 'external'.";
+            else if (route.BasicAuth is { } secret && state.FindSecret(SecretKind.Secret, secret) is null && !stack.Secrets.Any(s => s.Name == secret && !s.External))
                 yield return $"Service '{service}' needs the secret '{secret}' for basic_auth, which does not exist. Store it with: htpasswd -nB NAME | gantry secret set {secret}";
         }
     }

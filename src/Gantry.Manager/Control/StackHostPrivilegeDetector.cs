@@ -9,28 +9,32 @@ namespace Gantry.Manager.Control;
 
 /// <summary>
 /// Finds what in a stack gives containers access to the node itself: anyone who can grant that to their own container
-/// can become root on the node, so it requires administrator access. Pure. It checks the model, so it does not matter
+/// can become root on the node, so it requires the role operator or an allow rule. Pure. It checks the model, so it does not matter
 /// how the file wrote it.
 /// </summary>
 internal static class StackHostPrivilegeDetector
 {
-    /// <returns>One line per field, with the access that it asks for.</returns>
-    public static IEnumerable<string> Of(Snapshot state, StackSpec stack) =>
+    /// <returns>One for each field that asks for such access.</returns>
+    public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
     [
         .. stack.Services.SelectMany(s => OfContainer(s.Name, s.Container)),
+        .. stack.Services.SelectMany(s => OfImage(s.Name, s.Container.Image)),
         .. OfNetworks(stack.Networks),
-        .. OfVolumes(stack.Volumes.Concat(stack.Volumes.SelectMany(v => Existing(state, v.Name)))),
+        .. stack.Networks.Where(n => n.External).SelectMany(n => OfExternalNetwork(state, n.Name)),
+        .. OfVolumes(stack.Volumes),
+        .. stack.Volumes.SelectMany(v => OfVolume(state, v.Name, v.External)),
     ];
 
     /// <summary>Checks one container with the networks and volumes that it uses. A sidecar also has the access of the container beside it.</summary>
-    public static IEnumerable<string> Of(Snapshot state, string stack, string service, ContainerSpec container)
+    public static IEnumerable<Privilege> Of(Snapshot state, string stack, string service, ContainerSpec container)
     {
-        List<string> found = [];
+        List<Privilege> found = [];
         var seen = new HashSet<string>(StringComparer.Ordinal);
         for (var name = service; seen.Add(name);)
         {
             found.AddRange(OfContainer(name, container));
             found.AddRange(OfNetworks(container.Networks.Select(n => state.FindNetwork(n.Network)?.Spec).OfType<NetworkSpec>()));
+            found.AddRange(container.Networks.Where(n => state.FindNetwork(n.Network)?.Spec.External == true).SelectMany(n => OfExternalNetwork(state, n.Network)));
             found.AddRange(container.Mounts.Where(m => m.Type is MountType.Volume).SelectMany(m => OfVolume(state, m.Source ?? "")));
             if (container.SidecarOf is { } host && state.FindService(stack, host) is { } beside)
                 (name, container) = (host, beside.Container);
@@ -39,35 +43,52 @@ internal static class StackHostPrivilegeDetector
         return found;
     }
 
-    public static IEnumerable<string> Of(Snapshot state, Service service) => Of(state, service.Stack, service.Name, service.Container);
+    public static IEnumerable<Privilege> Of(Snapshot state, Service service) => Of(state, service.Stack, service.Name, service.Container);
 
-    public static IEnumerable<string> OfVolume(Snapshot state, string volume) => OfVolumes(Existing(state, volume));
+    /// <summary>The engine sends requests to an image's registry: on loopback, that may be any program that trusts its own machine.</summary>
+    public static IEnumerable<Privilege> OfImage(string service, string image) => ImageReferenceParser.IsOnLoopbackHost(image) && ImageReferenceParser.HostOf(image) is var host
+        ? [Privilege.Of($"services.{service}.image: registry {host} on the node", "image.registry", host)]
+        : [];
+
+    public static IEnumerable<Privilege> OfVolume(Snapshot state, string volume) => OfVolume(state, volume, state.FindVolume(volume)?.Spec.External == true);
 
     /// <summary>
     /// What workers may give the containers of a stack once this is deployed by somebody who may: what it asks for, and what those of
     /// earlier revisions were given, which an update may return to.
     /// </summary>
-    /// <returns>As <see cref="HostPrivilegeDetector.Of"/>.</returns>
+    /// <returns>Each as its <see cref="Privilege.Description"/>.</returns>
     public static IReadOnlyList<string> Granted(Snapshot state, StackSpec stack)
     {
-        var earlier = state.ServicesOf(stack.Name).SelectMany(s => state.RevisionsOf(s.Id)).SelectMany(r => HostPrivilegeDetector.Of(r.Container));
+        var earlier = state.ServicesOf(stack.Name).SelectMany(s => state.RevisionsOf(s.Id)).SelectMany(r => HostPrivilegeDetector.Of(r.Container)).Select(p => p.Description);
 
         // Before the first deploy by a version that records it, all that runs was checked when it was deployed.
         var known = state.FindStack(stack.Name)?.GrantedAccess;
-        return [.. stack.Services.SelectMany(s => HostPrivilegeDetector.Of(s.Container)).Union(known is null ? earlier : earlier.Intersect(known)).Order(StringComparer.Ordinal)];
+        return [.. stack.Services.SelectMany(s => HostPrivilegeDetector.Of(s.Container)).Select(p => p.Description).Union(known is null ? earlier : earlier.Intersect(known)).Order(StringComparer.Ordinal)];
     }
 
     // A volume that exists is used as it is, whatever the file says of it: also one of another stack, or of one that is gone.
     private static IEnumerable<VolumeSpec> Existing(Snapshot state, string volume) =>
         state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Where(v => v.Name == volume).Append(state.FindVolume(volume)?.Spec).OfType<VolumeSpec>();
 
-    private static IEnumerable<string> OfNetworks(IEnumerable<NetworkSpec> networks) =>
-        networks.Where(n => !n.IsBridge || n.Options.Count > 0).Select(n => $"networks.{n.Name}: driver {n.Driver}{Options(n.Options)}");
+    // Nobody knows what the others are: the engine's network `host`, or a volume that is a folder of the node.
+    private static IEnumerable<Privilege> OfExternalNetwork(Snapshot state, string network) =>
+        state.FindNetwork(network) is { Stack: not null } owned ? OfNetworks([owned.Spec]) : [Privilege.Of($"networks.{network}: not created by Gantry", "external.networks", network)];
 
-    private static IEnumerable<string> OfVolumes(IEnumerable<VolumeSpec> volumes) =>
-        volumes.Where(ReachesOut).Select(v => $"volumes.{v.Name}: driver {v.Driver}{Options(v.Options)}").Distinct();
+    private static IEnumerable<Privilege> OfVolume(Snapshot state, string volume, bool isExternal)
+    {
+        var known = Existing(state, volume).ToList();
+        var isForeign = state.Nodes.Any(n => n.ForeignVolumes.Contains(volume)) || (isExternal && known.TrueForAll(v => v.External));
+        return isForeign ? [.. OfVolumes(known), Privilege.Of($"volumes.{volume}: not created by Gantry", "external.volumes", volume)] : OfVolumes(known);
+    }
 
-    private static IEnumerable<string> OfContainer(string service, ContainerSpec container) => HostPrivilegeDetector.Of(container).Select(field => $"services.{service}.{field}");
+    private static IEnumerable<Privilege> OfNetworks(IEnumerable<NetworkSpec> networks) =>
+        networks.Where(n => !n.IsBridge || n.Options.Count > 0).Select(n => OfDriver("networks", n.Name, n.Driver, n.Options));
+
+    private static IEnumerable<Privilege> OfVolumes(IEnumerable<VolumeSpec> volumes) =>
+        volumes.Where(ReachesOut).Select(v => OfDriver("volumes", v.Name, v.Driver, v.Options)).Distinct();
+
+    private static IEnumerable<Privilege> OfContainer(string service, ContainerSpec container) =>
+        HostPrivilegeDetector.Of(container).Select(p => p with { Description = $"services.{service}.{p.Description}" });
 
     // A tmpfs belongs to the volume itself. Everything else that the local driver mounts is on the node or on a machine
     // that the node can reach: `device` with `o: bind`, an overlay's `lowerdir`, NFS. Other drivers are programs on the
@@ -75,8 +96,11 @@ internal static class StackHostPrivilegeDetector
     private static bool ReachesOut(VolumeSpec volume) =>
         volume.Driver != "local" || (volume.Options.Count > 0 && volume.Options.GetValueOrDefault("type") != "tmpfs");
 
-    private static string Options(IReadOnlyDictionary<string, string> options) =>
-        options.Count == 0 ? "" : $" with {string.Join(", ", options.OrderBy(o => o.Key, StringComparer.Ordinal).Select(o => $"{o.Key}={o.Value}"))}";
+    private static Privilege OfDriver(string section, string name, string driver, IReadOnlyDictionary<string, string> options)
+    {
+        List<string> pairs = [.. options.OrderBy(o => o.Key, StringComparer.Ordinal).Select(o => $"{o.Key}={o.Value}")];
+        return Privilege.Of($"{section}.{name}: driver {driver}{(pairs.Count > 0 ? $" with {string.Join(", ", pairs)}" : "")}", $"{section}.driver", string.Join(';', [driver, .. pairs]));
+    }
 }
 
 /// <summary>
@@ -84,22 +108,24 @@ internal static class StackHostPrivilegeDetector
 /// </summary>
 internal static class CrossStackReferenceFinder
 {
-    /// <returns>One line per field.</returns>
-    public static IEnumerable<string> Of(Snapshot state, StackSpec stack) =>
+    /// <returns>One for each such field.</returns>
+    public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
     [
-        .. stack.Networks.Where(n => n.External).Select(n => $"networks.{n.Name}: external"),
-        .. stack.Volumes.Where(v => v.External).Select(v => $"volumes.{v.Name}: external"),
-        .. stack.Volumes.Where(v => !v.External && IsOfOthers(state, stack.Name, v.Name)).Select(v => $"volumes.{v.Name}: exists already"),
+        .. stack.Networks.Where(n => n.External).Select(n => Privilege.Of($"networks.{n.Name}: external", "external.networks", n.Name)),
+        .. stack.Volumes.Where(v => v.External).Select(v => Privilege.Of($"volumes.{v.Name}: external", "external.volumes", v.Name)),
+        .. stack.Volumes.Where(v => !v.External && IsOfOthers(state, stack.Name, v.Name)).Select(v => Privilege.Of($"volumes.{v.Name}: exists already", "external.volumes", v.Name)),
         .. from service in stack.Services
            from kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config]
            from grant in service.Container.GrantsOf(kind)
            where state.FindSecret(kind, grant.Source) is { } known && known.Stack != stack.Name
-           select $"services.{service.Name}.{SecretKindNames.Of(kind)}s: {grant.Source}",
+           select Privilege.Of($"services.{service.Name}.{SecretKindNames.Of(kind)}s: {grant.Source}", $"external.{SecretKindNames.Of(kind)}s", grant.Source),
     ];
 
-    // A volume that exists is used as it is. What a stack left behind when it was removed is known by its name alone.
+    // A volume that exists is used as it is.
     private static bool IsOfOthers(Snapshot state, string stack, string volume) =>
         state.FindVolume(volume)?.Stack != stack
-        && !volume.StartsWith($"{stack}_", StringComparison.Ordinal)
-        && state.Nodes.Any(n => n.ForeignVolumes.Contains(volume) || n.MadeVolumes?.Any(m => m.Name == volume) == true);
+        && state.Nodes.Any(n => n.ForeignVolumes.Contains(volume) || n.MadeVolumes?.Any(m => m.Name == volume && !IsLeftBy(stack, m)) == true);
+
+    // The name alone does not say it: shop_backup_data may be of shop or of shop_backup. It counts only for volumes without the label.
+    private static bool IsLeftBy(string stack, VolumeSpec made) => made.Stack is { } owner ? owner == stack : made.Name.StartsWith($"{stack}_", StringComparison.Ordinal);
 }

@@ -11,7 +11,8 @@ internal static class UserAccessResolver
     {
         if (credential.ExpiresAt <= now || state.FindUser(credential.User) is not { } user)
             return null;
-        var own = Of(user.Name, user.Roles.Concat(user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().SelectMany(g => g.Roles)));
+        var groups = user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().ToList();
+        var own = Of(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with { AllowRules = [.. user.AllowRules, .. groups.SelectMany(g => g.AllowRules)] };
         var limited = credential.Roles.Count == 0 ? own : Least(own, Of(user.Name, credential.Roles));
         return limited with { Credential = credential.Id, IsLimited = credential.Roles.Count > 0, IsBrowser = credential.Kind == CredentialKind.Session };
     }

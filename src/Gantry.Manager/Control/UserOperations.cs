@@ -3,6 +3,7 @@ using Gantry.Manager.Security;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Model.Services;
 using Gantry.Model.Users;
 
 namespace Gantry.Manager.Control;
@@ -31,8 +32,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             known = new User(name, [], now);
         }
 
-        var next = known with { Roles = request.Roles ?? known.Roles, Groups = request.Groups ?? known.Groups, PasswordHash = hash ?? known.PasswordHash };
-        if (Problem(state, next) is { } problem)
+        var next = Changed(known, request, hash);
+        if ((RuleProblem(known, request) ?? Problem(state, next)) is { } problem)
             return new ObjectChangeOutcome<User>.Rejected(problem);
         tx.Put(next);
 
@@ -40,7 +41,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         if (hash is not null && known.PasswordHash is not null)
             Revoke(tx, name, c => c.Kind == CredentialKind.Session);
         var isNew = state.FindUser(name) is null;
-        tx.AddEvent(new ClusterEvent(now, isNew ? EventType.UserCreated : EventType.UserUpdated, $"{actor} {(isNew ? "created" : "changed")} user {name}: {RolesText(next)}.") { Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(new ClusterEvent(now, isNew ? EventType.UserCreated : EventType.UserUpdated, $"{actor} {(isNew ? "created" : "changed")} user {name}: {RolesText(next)}{RulesText(next.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
         return new ObjectChangeOutcome<User>.Succeeded(next);
     }
 
@@ -66,9 +67,11 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     return new ObjectChangeOutcome<UserGroup>.Rejected($"'{name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ -.");
                 if (request.Roles.Count == 0 || Problem(request.Roles) is not null)
                     return new ObjectChangeOutcome<UserGroup>.Rejected(Problem(request.Roles) ?? $"Group '{name}' needs at least one role. Set it with --role.");
-                var group = new UserGroup(name, request.Roles, tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow());
+                if (RuleProblem(request.AllowRules) is { } problem)
+                    return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
+                var group = new UserGroup(name, request.Roles, tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow()) { AllowRules = [.. request.AllowRules?.Distinct() ?? []] };
                 tx.Put(group);
-                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.GroupUpdated, $"{actor} changed group {name}: {string.Join(", ", group.Roles)}.") { Actor = actor.Name, Address = actor.Address });
+                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.GroupUpdated, $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{RulesText(group.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
                 return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
             },
             dryRun,
@@ -94,6 +97,23 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         foreach (var credential in tx.State.Credentials.Where(c => c.User == user && isMeant(c)).ToList())
             tx.Remove(credential);
     }
+
+    private static User Changed(User user, StoreUserRequest request, string? hash) => user with
+    {
+        Roles = request.Roles ?? user.Roles,
+        Groups = request.Groups ?? user.Groups,
+        AllowRules = [.. user.AllowRules.Except(request.AllowRemove ?? []).Union(request.AllowAdd ?? [])],
+        PasswordHash = hash ?? user.PasswordHash,
+    };
+
+    // A rule that was misspelt when it was removed would stay in force unnoticed.
+    private static string? RuleProblem(User user, StoreUserRequest request) => request.AllowRemove?.Except(user.AllowRules).ToList() is [var missing, ..]
+        ? $"User '{user.Name}' has no rule '{missing}'. Show their rules with 'gantry user inspect {user.Name}', and those of groups with 'gantry group ls'."
+        : RuleProblem(request.AllowAdd);
+
+    private static string? RuleProblem(IReadOnlyList<string>? rules) => rules?.Select(r => Privilege.ProblemOf(r ?? "")).FirstOrDefault(p => p is not null);
+
+    private static string RulesText(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
 
     private static string RolesText(User user) => string.Join(", ", user.Roles.Select(r => $"{r}").Concat(user.Groups.Select(g => $"group {g}")));
 

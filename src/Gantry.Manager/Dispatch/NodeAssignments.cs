@@ -54,7 +54,7 @@ internal sealed record NodeAssignments(
             [.. networks.Select(n => state.FindNetwork(n)).OfType<Network>().Select(n => Assigned(shared, n, node))],
             shared.Ports.For(node),
             shared.Mesh.Mesh,
-            [.. shared.VolumesOn(node).Where(v => !v.IsRemoved).Select(v => v.Spec)],
+            [.. shared.VolumesOn(node).Where(v => !v.IsRemoved).Select(v => v.Spec with { Stack = v.Stack })],
             [.. shared.VolumesOn(node).Where(v => v.IsRemoved).Select(v => v.Name)],
             shared.ImagesToKeep)
         {

@@ -4,17 +4,29 @@ using Gantry.Model.Users;
 namespace Gantry.Model.Api;
 
 /// <param name="HasPassword">Whether they can log in, and not only use tokens.</param>
-public sealed record UserItem(string Name, IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string> Groups, bool HasPassword, DateTimeOffset CreatedAt);
+public sealed record UserItem(string Name, IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string> Groups, bool HasPassword, DateTimeOffset CreatedAt)
+{
+    /// <inheritdoc cref="User.AllowRules"/>
+    public IReadOnlyList<string> AllowRules { get; init => field = value ?? []; } = [];
+}
 
 /// <summary>Body of <c>PUT /v1/users/{user}</c>. Null leaves a value of an existing user unchanged.</summary>
 /// <param name="Roles">A new user needs one here or in a group.</param>
 /// <param name="Password">At least 10 characters.</param>
-public sealed record StoreUserRequest(IReadOnlyList<RoleGrant>? Roles = null, IReadOnlyList<string>? Groups = null, string? Password = null);
+/// <param name="AllowAdd">Allow rules to add, such as <c>cap_add=NET_ADMIN</c>.</param>
+/// <param name="AllowRemove">Allow rules to remove; the user must have them.</param>
+public sealed record StoreUserRequest(
+    IReadOnlyList<RoleGrant>? Roles = null, IReadOnlyList<string>? Groups = null, string? Password = null, IReadOnlyList<string>? AllowAdd = null, IReadOnlyList<string>? AllowRemove = null);
 
-public sealed record UserGroupItem(string Name, IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string> Users, DateTimeOffset CreatedAt);
+public sealed record UserGroupItem(string Name, IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string> Users, DateTimeOffset CreatedAt)
+{
+    /// <inheritdoc cref="UserGroup.AllowRules"/>
+    public IReadOnlyList<string> AllowRules { get; init => field = value ?? []; } = [];
+}
 
 /// <summary>Body of <c>PUT /v1/groups/{group}</c>.</summary>
-public sealed record StoreUserGroupRequest(IReadOnlyList<RoleGrant> Roles);
+/// <param name="AllowRules">Replace those that the group has. Null: none.</param>
+public sealed record StoreUserGroupRequest(IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string>? AllowRules = null);
 
 /// <summary>A session, token or access key, without its secret.</summary>
 /// <param name="Roles">Empty: everything that the user may do.</param>

@@ -66,6 +66,9 @@ public sealed record IngressRoute(int Port)
 
     public LoadBalancingPolicy Policy { get; init; }
 
+    /// <summary>Null: a task gets requests as long as it is ready.</summary>
+    public IngressHealthCheck? Health { get; init; }
+
     /// <summary>How long a task may take to begin its answer; 0: as long as the client waits.</summary>
     public TimeSpan ResponseTimeout { get; init; }
 
@@ -78,7 +81,7 @@ public sealed record IngressRoute(int Port)
     /// <summary>What clients get to read instead of an answer, with status 503. Null: no maintenance.</summary>
     public string? Maintenance { get; init; }
 
-    /// <summary>What no other route may claim: <c>app.example.com/api</c>, or <c>*/</c> for every host.</summary>
+    /// <summary>What no other route of the stack may claim: <c>app.example.com/api</c>, or <c>*/</c> for every host.</summary>
     public IEnumerable<string> Claims =>
         from host in Hosts.DefaultIfEmpty("*")
         from path in Paths.DefaultIfEmpty("/")
@@ -100,6 +103,13 @@ public static class IngressTlsKeywords
 /// <param name="Pattern">A regular expression, for the path.</param>
 /// <param name="With">May use groups of the pattern: <c>/$1</c>.</param>
 public sealed record PathRewriteRule(string Pattern, string With);
+
+/// <summary>A request that every ingress sends to every task of a route. A task that answers 400 or more, or not in time, gets no others.</summary>
+/// <param name="Interval">Between two requests, and how long one may take.</param>
+public sealed record IngressHealthCheck(string Path, TimeSpan Interval)
+{
+    public static readonly IngressHealthCheck Default = new("/", TimeSpan.FromSeconds(10));
+}
 
 /// <summary>For each client address.</summary>
 public sealed record RateLimit(int Requests, TimeSpan Per);

@@ -123,7 +123,8 @@ public sealed record ContainerSpec(string Image)
 
     public IReadOnlyList<SecretOrConfigMount> Configs { get; init => field = value ?? []; } = [];
 
-    public IReadOnlyList<SecretOrConfigMount> GrantsOf(SecretKind kind) => kind == SecretKind.Config ? Configs : Secrets;
+    /// <summary>The secrets or configs whose values the cluster stores: all but those from a plug-in.</summary>
+    public IEnumerable<SecretOrConfigMount> GrantsOf(SecretKind kind) => kind == SecretKind.Config ? Configs : Secrets.Where(g => g.Driver is null);
 
     public IReadOnlyList<NetworkAttachment> Networks { get; init => field = value ?? []; } = [];
 

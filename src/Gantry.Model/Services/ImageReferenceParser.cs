@@ -21,14 +21,20 @@ public static class ImageReferenceParser
     }
 
     /// <summary>Whether the registry is given by an address such as 169.254.1.1, which only the network next to a machine has.</summary>
-    public static bool IsOnLinkLocalHost(string image)
+    public static bool IsOnLinkLocalHost(string image) => AddressOf(image) is { } address && (address.IsIPv6LinkLocal || address.GetAddressBytes() is [169, 254, _, _]);
+
+    /// <summary>Whether the registry is given as the machine itself, in any of the ways to write that.</summary>
+    public static bool IsOnLoopbackHost(string image) => AddressOf(image) is { } address
+        ? IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)
+        : $".{HostOf(image).Split(':')[0].TrimEnd('.')}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
+
+    private static IPAddress? AddressOf(string image)
     {
         var host = HostOf(image);
         var colon = host.LastIndexOf(':');
         if (!IPAddress.TryParse(host, out var address) && !IPAddress.TryParse(colon > 0 ? host[..colon] : host, out address))
-            return false;
-        address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-        return address.IsIPv6LinkLocal || address.GetAddressBytes() is [169, 254, _, _];
+            return null;
+        return address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
     }
 
     /// <summary>

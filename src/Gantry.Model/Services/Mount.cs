@@ -69,6 +69,9 @@ public sealed record SecretOrConfigMount(string Source, string Target)
     /// </summary>
     public IReadOnlyDictionary<string, string>? TemplateLabels { get; init; }
 
+    /// <summary>The plug-in that the task's node asks for the value. Null: the cluster stores the value.</summary>
+    public SecretDriver? Driver { get; init; }
+
     /// <summary>Owner of the file: a number, or a user name in the image. Null is user 0 of the container.</summary>
     public string? Uid { get; init; }
 
@@ -78,3 +81,7 @@ public sealed record SecretOrConfigMount(string Source, string Target)
     /// <summary>Permission bits. Null is 0444: readable by everybody, because many images run as a user of their own.</summary>
     public int? Mode { get; init; }
 }
+
+/// <summary>A secret provider plug-in of the Docker Engine, and what it is told besides the task.</summary>
+/// <param name="SecretLabels">The secret's labels and its <c>driver_opts</c>: the plug-in protocol has no field for options.</param>
+public sealed record SecretDriver(string Name, IReadOnlyDictionary<string, string> SecretLabels, IReadOnlyDictionary<string, string> ServiceLabels);

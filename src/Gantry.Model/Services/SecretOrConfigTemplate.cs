@@ -118,9 +118,9 @@ public sealed record TemplatePlaceholder(TemplatePlaceholderKind Kind, string Na
     {
         if (Kind is not (TemplatePlaceholderKind.Secret or TemplatePlaceholderKind.Config))
             return null;
-        var (kind, folder) = Kind == TemplatePlaceholderKind.Secret ? (SecretKind.Secret, SecretOrConfigMount.SecretFolder) : (SecretKind.Config, "/");
+        var (kind, grants, folder) = Kind == TemplatePlaceholderKind.Secret ? (SecretKind.Secret, container.Secrets, SecretOrConfigMount.SecretFolder) : (SecretKind.Config, container.Configs, "/");
         var target = Name.StartsWith('/') ? Name : folder + Name;
-        return container.GrantsOf(kind).FirstOrDefault(g => g.Target == target) is { } grant ? (kind, grant) : null;
+        return grants.FirstOrDefault(g => g.Target == target) is { } grant ? (kind, grant) : null;
     }
 }
 

@@ -25,7 +25,7 @@ public sealed record Stack(
     public IReadOnlyList<ExclusiveResourceClaim> Claims { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// What its containers may use of their nodes, as <see cref="HostPrivilegeDetector.Of"/> names it, because somebody who may grant it deployed
+    /// What its containers may use of their nodes, as <see cref="Privilege.Description"/> names it, because somebody who may grant it deployed
     /// it. Null: not recorded, by an earlier version.
     /// </summary>
     public IReadOnlyList<string>? GrantedAccess { get; init; }

@@ -11,12 +11,19 @@ public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeO
 {
     public IReadOnlyList<string> Groups { get; init => field = value ?? []; } = [];
 
+    /// <summary>What they may deploy without the role operator, each a <see cref="Services.Privilege.Rule"/>. In addition to those of their groups.</summary>
+    public IReadOnlyList<string> AllowRules { get; init => field = value ?? []; } = [];
+
     /// <summary>As <c>PasswordHash</c> writes it. Null: no login by password.</summary>
     public string? PasswordHash { get; init; }
 }
 
 /// <summary>Users who have the same roles.</summary>
-public sealed record UserGroup(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt);
+public sealed record UserGroup(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt)
+{
+    /// <summary>What its members may deploy without the role operator, each a <see cref="Services.Privilege.Rule"/>.</summary>
+    public IReadOnlyList<string> AllowRules { get; init => field = value ?? []; } = [];
+}
 
 /// <summary>What somebody may do. Each role includes those before it.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<Role>))]

@@ -18,6 +18,9 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
 /// <param name="External">Must exist already; Gantry never creates or removes it.</param>
 public sealed record VolumeSpec(string Name, bool External = false)
 {
+    /// <summary>Between manager and worker: the stack for which it is or was created. Null in files, and if that is not known.</summary>
+    public string? Stack { get; init; }
+
     public string Driver { get; init => field = value ?? "local"; } = "local";
 
     public IReadOnlyDictionary<string, string> Options { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;

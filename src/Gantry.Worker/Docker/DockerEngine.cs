@@ -57,6 +57,8 @@ internal sealed class DockerEngine : IEngine, IDisposable
         return _http.SendAsync(call, HttpMethod.Post, EngineApiPath.Of("auth"), EngineRequestBody.From(login, DockerJsonContext.Default.EngineRegistryAuth), ct);
     }
 
+    public Task<byte[]> GetSecretAsync(string plugin, SecretProviderRequest request, CancellationToken ct) => new SecretPluginClient(_http).GetAsync(plugin, request, ct);
+
     public async IAsyncEnumerable<EngineEvent> EventsAsync(
         EngineObjectFilter filter, EngineTimestamp? since, [EnumeratorCancellation] CancellationToken ct)
     {

@@ -34,4 +34,7 @@ namespace Gantry.Worker.Docker;
 [JsonSerializable(typeof(VolumeDetails))]
 [JsonSerializable(typeof(VolumeList))]
 [JsonSerializable(typeof(EngineDiskUsage))]
+[JsonSerializable(typeof(PluginDetails))]
+[JsonSerializable(typeof(SecretProviderRequest))]
+[JsonSerializable(typeof(SecretProviderResponse))]
 internal sealed partial class DockerJsonContext : JsonSerializerContext;

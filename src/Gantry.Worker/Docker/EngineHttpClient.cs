@@ -149,7 +149,8 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         _streams.Dispose();
     }
 
-    private static SocketsHttpHandler Handler(EngineAddress engine, int connections, Action<Socket>? opened = null) => new()
+    /// <summary>Sends every request to the socket, whatever its host name.</summary>
+    public static SocketsHttpHandler Handler(EngineAddress engine, int connections, Action<Socket>? opened = null) => new()
     {
         UseProxy = false,
         UseCookies = false,

@@ -33,6 +33,10 @@ internal interface IEngine
     /// </exception>
     Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct);
 
+    /// <summary>Asks a secret provider plug-in of this engine for a value.</summary>
+    /// <exception cref="EngineException">Refused: the plug-in is not installed, is disabled, does not respond, or has no such value.</exception>
+    Task<byte[]> GetSecretAsync(string plugin, SecretProviderRequest request, CancellationToken ct);
+
     /// <summary>
     /// Streams events as they happen, without end. Treat them as hints: the engine keeps only its last 256 and none
     /// from before its own start, so list again after every reconnect.

@@ -37,7 +37,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             {
                 Driver = spec.Driver,
                 DriverOpts = spec.Options.Count == 0 ? null : spec.Options,
-                Labels = GantryObjectLabels.Of(clusterId, stack: null, spec.Labels),
+                Labels = GantryObjectLabels.Of(clusterId, spec.Stack, spec.Labels),
             },
             ct);
         _firstUses.TryRemove(volume, out _);
@@ -135,6 +135,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
     private static VolumeSpec SpecOf(VolumeDetails made, VolumeSpec? wanted) => new(made.Name)
     {
+        Stack = made.Labels.GetValueOrDefault(GantryObjectLabels.Stack),
         Driver = made.Driver,
         Options = made.Options,
         Labels = GantryObjectLabels.FromFile(made.Labels, wanted?.Labels ?? new Dictionary<string, string>()),

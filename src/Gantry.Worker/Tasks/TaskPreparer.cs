@@ -28,7 +28,7 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
             await node.Volumes.EnsureAsync(mount.Source ?? "", ct);
 
         task = task with { Container = await TaskPlaceholderExpander.FillAsync(task, node.Self, node.Engine, ct) };
-        task = task with { Container = await node.Files.MountAsync(task, () => TaskPlaceholderExpander.ValuesAsync(task, node.Self, node.Engine, ct), ct) };
+        task = task with { Container = await node.Files.MountAsync(task, node.Self, node.Engine, ct) };
         if (task.HostContainer is { } host)
             task = task with { Container = task.Container with { Namespaces = task.Container.Namespaces?.Joining(host), VolumesFrom = VolumesOf(task.Container, host) } };
         try
@@ -46,8 +46,8 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
     // become root here.
     private static void RefuseUngranted(AssignedTask task)
     {
-        if (task.GrantedAccess is { } granted && HostPrivilegeDetector.Of(task.Container).Except(granted).ToList() is { Count: > 0 } fields)
-            throw EngineException.Refused(null, new EngineCallDescription("create the container"), $"it needs access to the node that no user with the role operator has allowed: {HostPrivilegeDetector.Text(fields)}. Ask a user with this role to deploy the stack again");
+        if (task.GrantedAccess is { } granted && HostPrivilegeDetector.Of(task.Container).Where(p => !granted.Contains(p.Description)).ToList() is { Count: > 0 } fields)
+            throw EngineException.Refused(null, new EngineCallDescription("create the container"), $"it needs access to the node that no user with the role operator has allowed: {Privilege.Text(fields)}. Ask a user with this role to deploy the stack again");
     }
 
     private static string? VolumesOf(ContainerSpec spec, string host) =>

@@ -44,10 +44,9 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
     }
 
     /// <summary>Writes the task's files. Idempotent.</summary>
-    /// <param name="fields">Returns the values of <see cref="SwarmPlaceholderExpander.Fields"/>; only called for values that are templates.</param>
     /// <returns>Its spec with the files as mounts.</returns>
-    /// <exception cref="EngineException">Refused: a value no longer exists, or the files cannot be written.</exception>
-    public async Task<ContainerSpec> MountAsync(AssignedTask task, Func<Task<IReadOnlyDictionary<string, string>>> fields, CancellationToken ct)
+    /// <exception cref="EngineException">Refused: a value no longer exists, a plug-in does not give it, or the files cannot be written.</exception>
+    public async Task<ContainerSpec> MountAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
     {
         var spec = task.Container;
         List<(SecretKind Kind, SecretOrConfigMount Grant)> grants = [.. spec.Secrets.Select(g => (SecretKind.Secret, g)), .. spec.Configs.Select(g => (SecretKind.Config, g))];
@@ -58,11 +57,12 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
         EnsureInMemory();
         Directory.CreateDirectory(place, OwnerOnly);
         var mounts = spec.Mounts.ToList();
+        var values = new TaskValueReader(task, self, engine, valueOf);
         foreach (var (kind, grant) in grants)
         {
-            var value = await ValueAsync(kind, grant, ct);
+            var value = await values.ReadAsync(kind, grant, ct);
             if (grant.TemplateLabels is { } labels)
-                value = await SecretOrConfigTemplate.Parse(value).ExpandAsync(p => ValueAsync(p, spec, labels, fields, ct));
+                value = await SecretOrConfigTemplate.Parse(value).ExpandAsync(p => values.ReadAsync(p, labels, ct));
             var path = Path.Combine(place, mounts.Count.ToString(CultureInfo.InvariantCulture));
             await WriteAsync(path, value, grant, ct);
             mounts.Add(new Mount(MountType.Bind, path, grant.Target) { ReadOnly = true });
@@ -87,27 +87,6 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
         var known = tasks.Select(t => t.ToString()).ToHashSet();
         foreach (var gone in Directory.EnumerateDirectories(folder).Where(d => !known.Contains(Path.GetFileName(d))).ToList())
             Directory.Delete(gone, recursive: true);
-    }
-
-    private async Task<byte[]> ValueAsync(SecretKind kind, SecretOrConfigMount grant, CancellationToken ct) => (await valueOf(kind, grant.Source, grant.Version, ct))?.Bytes
-        ?? throw EngineException.Refused(null, Operation, $"version {grant.Version} of the {SecretKindNames.Of(kind)} {grant.Source} no longer exists");
-
-    // The deploy has checked the template: a placeholder without a value is refused only if a later version has other rules.
-    private async Task<byte[]> ValueAsync(
-        TemplatePlaceholder placeholder, ContainerSpec spec, IReadOnlyDictionary<string, string> labels, Func<Task<IReadOnlyDictionary<string, string>>> fields, CancellationToken ct)
-    {
-        if (placeholder.GrantIn(spec) is var (kind, grant))
-            return await ValueAsync(kind, grant, ct);
-        var text = placeholder switch
-        {
-            { Kind: TemplatePlaceholderKind.Text } => placeholder.Name,
-            { Kind: TemplatePlaceholderKind.Field } => (await fields())[placeholder.Name],
-            { Kind: TemplatePlaceholderKind.Label } => labels.GetValueOrDefault(placeholder.Name),
-            { Kind: TemplatePlaceholderKind.Labels } => $"map[{string.Join(' ', labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}:{l.Value}"))}]",
-            { Kind: TemplatePlaceholderKind.Variable } => spec.Environment.GetValueOrDefault(placeholder.Name, ""),
-            _ => null,
-        };
-        return Encoding.UTF8.GetBytes(text ?? throw EngineException.Refused(null, Operation, $"unknown template '{placeholder.Written}'"));
     }
 
     private static async Task WriteAsync(string path, byte[] value, SecretOrConfigMount grant, CancellationToken ct)
@@ -149,4 +128,43 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
 
     [LibraryImport("libc", EntryPoint = "umount2", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Unmount(string target, int flags);
+
+    /// <summary>Gets the values of one task's secrets and configs, and of the placeholders in them.</summary>
+    private sealed class TaskValueReader(AssignedTask task, WorkerIdentity self, IEngine engine, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> stored)
+    {
+        // A plug-in may make a new password for each request: a task that has it in two files must find the same one in both.
+        private readonly Dictionary<string, byte[]> _fromPlugins = [];
+
+        public async Task<byte[]> ReadAsync(SecretKind kind, SecretOrConfigMount grant, CancellationToken ct)
+        {
+            if (grant.Driver is not { } driver)
+            {
+                return (await stored(kind, grant.Source, grant.Version, ct))?.Bytes
+                    ?? throw EngineException.Refused(null, Operation, $"version {grant.Version} of the {SecretKindNames.Of(kind)} {grant.Source} no longer exists");
+            }
+
+            if (_fromPlugins.TryGetValue(grant.Source, out var known))
+                return known;
+            var request = new SecretProviderRequest(
+                grant.Source, driver.SecretLabels, task.Container.Hostname, $"{task.ServiceId}", $"{task.Stack}_{task.Service}", driver.ServiceLabels, $"{task.Id}", task.ContainerName, task.Image, $"{self.Id}");
+            return _fromPlugins[grant.Source] = await engine.GetSecretAsync(driver.Name, request, ct);
+        }
+
+        // The deploy has checked the template, unless it comes from a plug-in. The message has only the line: the text is a secret's.
+        public async Task<byte[]> ReadAsync(TemplatePlaceholder placeholder, IReadOnlyDictionary<string, string> labels, CancellationToken ct)
+        {
+            if (placeholder.GrantIn(task.Container) is var (kind, grant))
+                return await ReadAsync(kind, grant, ct);
+            var text = placeholder switch
+            {
+                { Kind: TemplatePlaceholderKind.Text } => placeholder.Name,
+                { Kind: TemplatePlaceholderKind.Field } => (await TaskPlaceholderExpander.ValuesAsync(task, self, engine, ct))[placeholder.Name],
+                { Kind: TemplatePlaceholderKind.Label } => labels.GetValueOrDefault(placeholder.Name),
+                { Kind: TemplatePlaceholderKind.Labels } => $"map[{string.Join(' ', labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}:{l.Value}"))}]",
+                { Kind: TemplatePlaceholderKind.Variable } => task.Container.Environment.GetValueOrDefault(placeholder.Name, ""),
+                _ => null,
+            };
+            return Encoding.UTF8.GetBytes(text ?? throw EngineException.Refused(null, Operation, $"line {placeholder.Line} of a secret or config has an unknown template"));
+        }
+    }
 }

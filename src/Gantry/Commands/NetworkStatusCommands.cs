@@ -23,7 +23,7 @@ internal static class NetworkStatusCommands
     public static Command CreateCheck(SharedArguments parts)
     {
         var service = SharedArguments.Optional(parts.Service(), "Only check this service");
-        return new Command("check", "Check on every node that DNS names and virtual IPs point to the running containers, and report problems").With(service, parts.Common.Output, parts.Common.Format).Does(parts, async (session, ct) =>
+        return new Command("check", "Check on every node that DNS names, virtual IPs and the ingress point to the running containers, and report problems").With(service, parts.Common.Output, parts.Common.Format).Does(parts, async (session, ct) =>
         {
             var form = session.DocumentForm();
             var name = session.Get(service) is { } given ? (await session.Api.GetAsync(ApiPathBuilder.Of("services", given), ApiJsonContext.Default.ServiceItem, ct)).FullName : null;

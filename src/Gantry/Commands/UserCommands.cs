@@ -26,6 +26,12 @@ internal static class UserCommands
     public static Option<string[]> Role(string description) =>
         new("--role") { Description = description, HelpName = "ROLE[:STACK]", CompletionSources = { "viewer", "deployer", "operator", "admin" } };
 
+    private static Option<string[]> Allow(string name, string whom) => new(name)
+    {
+        Description = $"Allow {whom} to deploy one setting that needs the role operator, for example cap_add=NET_ADMIN or volumes=/srv/shop:ro; can be repeated",
+        HelpName = "FIELD=VALUE",
+    };
+
     private static Command CreateCreate(SharedArguments parts)
     {
         var name = new Argument<string>("USER") { Description = "Name of the new user" };
@@ -33,11 +39,12 @@ internal static class UserCommands
         var groups = new Option<string[]>("--group") { Description = "Add the user to this group; can be repeated", HelpName = "GROUP" };
         var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read the password from standard input" };
         var noPassword = new Option<bool>("--no-password") { Description = "Create the user without a password, for programs that use API tokens" };
-        return new Command("create", "Create a user").With(name, roles, groups, passwordStdin, noPassword, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        var allow = Allow("--allow", "the user");
+        return new Command("create", "Create a user").With(name, roles, groups, allow, passwordStdin, noPassword, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
             var (grants, members) = (RolesIn(session.All(roles)), session.All(groups));
             var password = session.Get(noPassword) ? null : await PasswordAsync(session, session.Get(passwordStdin), ct);
-            var item = await StoreAsync(session, session.Get(name), new StoreUserRequest(grants, members, password), ct);
+            var item = await StoreAsync(session, session.Get(name), new StoreUserRequest(grants, members, password, session.All(allow)), ct);
             session.Printer.Line(session.IsDryRun ? $"Would create {item.Name}." : item.Name);
             return ExitCode.Ok;
         });
@@ -50,14 +57,18 @@ internal static class UserCommands
         var groups = new Option<string[]>("--group") { Description = "New groups of the user, which replace all current groups; '' for none", HelpName = "GROUP" };
         var password = new Option<bool>("--password") { Description = "Ask for a new password. This ends all sessions of the user" };
         var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read a new password from standard input" };
-        return new Command("update", "Change the roles, groups or password of a user").With(name, roles, groups, password, passwordStdin, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        var allowAdd = Allow("--allow-add", "the user");
+        var allowRemove = new Option<string[]>("--allow-rm") { Description = "Remove an allow rule. Stacks that were deployed with it keep running; can be repeated", HelpName = "FIELD=VALUE" };
+        return new Command("update", "Change the roles, groups, allow rules or password of a user").With(name, roles, groups, allowAdd, allowRemove, password, passwordStdin, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
             var request = new StoreUserRequest(
                 session.IsGiven(roles) ? RolesIn(session.All(roles)) : null,
                 session.IsGiven(groups) ? [.. session.All(groups).Where(g => g.Length > 0)] : null,
-                session.Get(password) || session.Get(passwordStdin) ? await PasswordAsync(session, session.Get(passwordStdin), ct) : null);
+                session.Get(password) || session.Get(passwordStdin) ? await PasswordAsync(session, session.Get(passwordStdin), ct) : null,
+                session.IsGiven(allowAdd) ? session.All(allowAdd) : null,
+                session.IsGiven(allowRemove) ? session.All(allowRemove) : null);
             if (request == new StoreUserRequest())
-                throw CliException.Usage("Nothing to change.", "Use --role, --group or --password.");
+                throw CliException.Usage("Nothing to change.", "Use --role, --group, --allow-add, --allow-rm or --password.");
             var item = await StoreAsync(session, session.Get(name), request, ct);
             session.Printer.Line(session.IsDryRun ? $"Would change {item.Name}." : item.Name);
             return ExitCode.Ok;
@@ -99,10 +110,11 @@ internal static class UserCommands
     {
         var name = parts.Group();
         var roles = Role("Role that the group gives its members: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated");
-        return new Command("create", "Create a user group, or change its roles").With(name, roles, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        var allow = Allow("--allow", "the members");
+        return new Command("create", "Create a user group, or replace its roles and allow rules").With(name, roles, allow, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
             var item = await session.Api.CallAsync(
-                ApiRequest.Put(session.ChangePath("groups", session.Get(name)), new StoreUserGroupRequest(RolesIn(session.All(roles))), ApiJsonContext.Default.StoreUserGroupRequest), ApiJsonContext.Default.UserGroupItem, ct);
+                ApiRequest.Put(session.ChangePath("groups", session.Get(name)), new StoreUserGroupRequest(RolesIn(session.All(roles)), session.All(allow)), ApiJsonContext.Default.StoreUserGroupRequest), ApiJsonContext.Default.UserGroupItem, ct);
             session.Printer.Line(session.IsDryRun ? $"Would store {item.Name}." : item.Name);
             return ExitCode.Ok;
         });
@@ -133,6 +145,7 @@ internal static class UserCommands
                 new("NAME", (user, _) => user.Name),
                 new("ROLES", (user, cell) => cell.Cut(string.Join(", ", user.Roles), 60)),
                 new("GROUPS", (user, cell) => cell.Cut(string.Join(", ", user.Groups), 40)),
+                new("ALLOW RULES", (user, cell) => cell.Cut(string.Join(", ", user.AllowRules), 60)),
                 new("PASSWORD", (user, _) => user.HasPassword ? "yes" : "no"),
                 new("CREATED", (user, cell) => AgeFormatter.Ago(cell.Now, user.CreatedAt)),
             ],
@@ -152,6 +165,7 @@ internal static class UserCommands
             [
                 new("NAME", (group, _) => group.Name),
                 new("ROLES", (group, cell) => cell.Cut(string.Join(", ", group.Roles), 60)),
+                new("ALLOW RULES", (group, cell) => cell.Cut(string.Join(", ", group.AllowRules), 60)),
                 new("USERS", (group, cell) => cell.Cut(string.Join(", ", group.Users), 60)),
             ],
             new Dictionary<string, FilterKeyDefinition<UserGroupItem>> { ["name"] = new(group => [group.Name]) }),

@@ -44,7 +44,7 @@ internal static class CaddyfileWriter
 
     private static IEnumerable<string> Inside(IngressRouteItem item, IngressRoute options, string path)
     {
-        foreach (var (key, isSet) in new[] { ("allow or deny", options.Allow.Count + options.Deny.Count > 0), ("basic_auth", options.BasicAuth is not null), ("rate_limit", options.RateLimit is not null), ("replace", options.Replace is not null) })
+        foreach (var (key, isSet) in new[] { ("allow or deny", options.Allow.Count + options.Deny.Count > 0), ("basic_auth", options.BasicAuth is not null), ("health", options.Health is not null), ("rate_limit", options.RateLimit is not null), ("replace", options.Replace is not null) })
         {
             if (isSet)
                 yield return $"# Not exported: {key}";

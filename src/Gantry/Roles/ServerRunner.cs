@@ -11,6 +11,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.State.Sqlite;
 using Gantry.Model.Files;
 using Gantry.Model.Ids;
+using Gantry.Model.Networks;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
@@ -124,7 +125,7 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         token.Keep();
     }
 
-    [LoggerMessage(LogLevel.Information, "Node {Node} started: control API on {Socket} and {Endpoint}")]
+    [LoggerMessage(LogLevel.Information, "Node {Node} started: control API on {Socket} and {Endpoint}; 'gantry ui' prints the address of the web UI, with the code for its first user")]
     private static partial void LogReady(ILogger log, string node, string socket, IPEndPoint endpoint);
 
     [LoggerMessage(LogLevel.Error, "The secrets are locked: deploys and new tasks that use secrets wait until you run 'gantry unlock'")]
@@ -222,7 +223,7 @@ internal sealed record ServerSettings(
     public string StorePath => Path.Combine(DataDirectory, "state.db");
 
     /// <summary>The address that workers and clients on other machines connect to.</summary>
-    public string ManagerAddress => $"https://{(Advertise.Contains(':', StringComparison.Ordinal) ? $"[{Advertise}]" : Advertise)}:{ApiListen.Port}";
+    public string ManagerAddress => $"https://{NetworkSubnetCalculator.JoinHostPort(Advertise, ApiListen.Port)}";
 
     /// <summary>Null: the web UI is only at the API's address.</summary>
     public IPEndPoint? UiListen { get; init; }

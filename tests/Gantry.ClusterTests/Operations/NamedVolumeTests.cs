@@ -20,6 +20,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         var stack = RandomStack.Named("kept");
         await _server.Api.DeployAsync(stack, Marking(), Ct);
         var (first, mark) = await MarkAsync(stack);
+        Assert.Contains($"dev.gantry.stack:{stack}", await IdentityAsync("volume", $"{stack}_data"), StringComparison.Ordinal);
 
         await GantryAsync("service", "update", "--force", "--detach", $"{stack}_main");
         var (second, markAfterUpdate) = await MarkAsync(stack, otherThan: first);
@@ -93,6 +94,36 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
 
             Assert.Equal(made, await IdentityAsync("volume", volume));
             Assert.Equal(mark, await HostTool.RunAsync(Ct, "docker", "run", "--rm", "--network", "none", "-v", $"{volume}:/data", "busybox:1.36", "cat", "/data/mark"));
+        }
+        finally
+        {
+            await HostTool.TryRunAsync(CancellationToken.None, "docker", "volume", "rm", volume);
+        }
+    }
+
+    [Fact]
+    public async Task Two_stacks_share_an_external_volume_and_neither_removes_it_from_under_the_other()
+    {
+        var (first, second) = (RandomStack.Named("one"), RandomStack.Named("two"));
+        var volume = $"{first}-shared";
+        var compose = $"{Marking()}    external: true\n    name: {volume}\n";
+        await HostTool.RunAsync(Ct, "docker", "volume", "create", volume);
+        try
+        {
+            await Task.WhenAll(_server.DeployAndWaitAsync(first, compose, Ct), _server.DeployAndWaitAsync(second, compose, Ct));
+            var (_, mark) = await MarkAsync(first);
+            var (container, seen) = await MarkAsync(second);
+            Assert.Equal(mark, seen);
+            var users = await GantryAsync("volume", "inspect", volume);
+            Assert.All((string[])[first, second], stack => Assert.Contains($"{stack}_main", users, StringComparison.Ordinal));
+
+            await GantryAsync("stack", "rm", first, "--volumes", "--yes");
+            await GantryAsync(1, "volume", "rm", volume, "--yes");
+            await GantryAsync("service", "restart", $"{second}_main");
+            Assert.Equal(mark, (await MarkAsync(second, otherThan: container)).Mark);
+
+            await GantryAsync("stack", "rm", second, "--volumes", "--yes");
+            Assert.NotNull(await IdentityAsync("volume", volume));
         }
         finally
         {

@@ -94,6 +94,10 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         var withNone = (await none.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(Unauthorised);
         var withWrong = (await wrong.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(Unauthorised);
         (await right.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(0);
+        (await right.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password", "--host", Host)).Expect(0);
+        var key = (await right.RunAsync(ct, "key", "create", "ci", "--user", "ci", "--host", Host)).Expect(0).Output.Trim();
+        var signing = new GantryCommand(_server.Folder) { ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = key, Input = "a value" };
+        (await signing.RunAsync(ct, "config", "set", "signed", "--dry-run", "--host", Host)).Expect(0);
         var away = (await right.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.1:{Ports.Free()}")).Expect(Unreachable);
 
         Assert.All([withNone, withWrong], refused => Assert.Contains("token", refused.Errors, StringComparison.Ordinal));

@@ -3,6 +3,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Tasks;
 
 namespace Gantry.DockerTests.Docker;
@@ -24,8 +25,9 @@ public sealed class TaskSecretFilesTests
             var files = new TaskSecretFiles(folder, (_, _, _, _) => Task.FromResult<SecretValue?>(new SecretValue([1])));
             var spec = new ContainerSpec("app") { Secrets = [new SecretOrConfigMount("key", "/run/secrets/key")] };
             var task = new AssignedTask(ids.NextTask(), "shop", "web", ids.NextService(), Slot: 1, Revision: 1, "hash", "app", spec, DesiredTaskState.Running, TaskState.Assigned);
+            using var engine = new DockerEngine(EngineAddress.Default, TimeProvider.System);
 
-            var mounted = await files.MountAsync(task, () => throw new InvalidOperationException("It is no template."), ct);
+            var mounted = await files.MountAsync(task, new WorkerIdentity(ids.NextNode(), "here", "127.0.0.1"), engine, ct);
 
             Assert.Equal(fileSystem, await HostTool.RunAsync(ct, "stat", "-f", "-c", "%T", Assert.Single(mounted.Mounts).Source!));
             TaskSecretFiles.RemoveFolder(folder);

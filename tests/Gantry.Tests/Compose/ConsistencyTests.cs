@@ -164,7 +164,9 @@ public sealed class ConsistencyTests
     [InlineData("secrets: {a: }", "no_source")]
     [InlineData("secrets: {a: {labels: [b=c]}}", "no_source")]
     [InlineData("secrets: {a: {file: x, environment: Y}}", "conflict")]
-    [InlineData("secrets: {a: {driver: vault}}", "unsupported_key")]
+    [InlineData("secrets: {a: {driver: vault, file: ./a}}", "conflict")]
+    [InlineData("secrets: {a: {driver: vault, external: true}}", "external_conflict")]
+    [InlineData("secrets: {a: {driver_opts: {path: a}, file: ./a}}", "conflict")]
     [InlineData("configs: {a: {file: x, content: y}}", "conflict")]
     [InlineData("name: Upper", "")]
     public void Checks_the_rest_of_the_file(string line, string code)

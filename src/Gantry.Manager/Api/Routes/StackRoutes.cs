@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Manager.Api.Streams;
 using Gantry.Manager.Api.Views;
 using Gantry.Manager.Api.Watch;
 using Gantry.Manager.Control;
@@ -22,6 +23,7 @@ internal static class StackRoutes
             (http, state) => Tagged(state, state.StackNamed(http.RouteText("name"))),
             ApiJsonContext.Default.StackItem);
         routes.List("/v1/stacks/{name}/services", "Returns the services of a stack.", http => WatchableLists.Services(api.Store.Current.StackNamed(http.RouteText("name")).Name), [404]);
+        routes.Stream("/v1/stacks/{name}/logs", TaskRoutes.LogsRule("The merged logs of all tasks of a stack.") with { Problems = [404, 503] }, new TaskLogResponseWriter(api).OfStackAsync);
         routes.Change<DeployRequest>(
             HttpMethods.Put,
             "/v1/stacks/{name}",

@@ -19,8 +19,9 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
     private const int MostMessageBytes = 1 << 20;
     private const int ChunkBytes = 16 << 10;
 
-    /// <summary>Returns when the client has disconnected.</summary>
-    public async Task InAsync(CancellationToken ct)
+    /// <summary>Returns when the client has disconnected, or has sent something that is not of the protocol.</summary>
+    /// <param name="starting">Awaited before the worker learns of the command.</param>
+    public async Task InAsync(Func<ExecRequest, Task> starting, CancellationToken ct)
     {
         var message = new ArrayBufferWriter<byte>(ChunkBytes);
         try
@@ -33,6 +34,8 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     return;
                 if (message.WrittenCount == 0)
                     continue;
+                if (type == WebSocketMessageType.Text && JsonSerializer.Deserialize(message.WrittenSpan, ApiJsonContext.Default.ExecControlMessage) is { Start: { } start })
+                    await starting(start);
                 var frame = type == WebSocketMessageType.Text
                     ? new ExecFrame(ExecChannel.Control, message.WrittenMemory)
                     : new ExecFrame(ExecChannel.Stdin, message.WrittenMemory[1..]);
@@ -40,9 +43,9 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     await frame.WriteToAsync(worker, ct);
             }
         }
-        catch (WebSocketException)
+        catch (Exception ended) when (ended is WebSocketException or JsonException)
         {
-            // The client disconnected without closing the WebSocket.
+            // The client disconnected without closing the WebSocket, or is no client of ours.
         }
     }
 
@@ -116,6 +119,8 @@ internal sealed class ExecBridge(ControlApiDependencies api)
 {
     public const string Protocol = "gantry.exec.v1";
 
+    private const int LongestProgram = 100;
+
     private static readonly TimeSpan Goodbye = TimeSpan.FromSeconds(2);
 
     public async Task RunAsync(HttpContext http, CancellationToken ct)
@@ -128,10 +133,9 @@ internal sealed class ExecBridge(ControlApiDependencies api)
 
         await using var worker = await api.Streams.OpenAsync(task.NodeId!.Value, id => new WorkerStreamRequest(id, WorkerStreamType.Exec, task.Id), ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(Protocol);
-        await RecordAsync(task, http.Features.GetRequiredFeature<Caller>().Actor, ct);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var line = new ExecStreamPair(socket, worker);
-        var typing = line.InAsync(ending.Token);
+        var typing = line.InAsync(start => RecordAsync(task, start, http.Features.GetRequiredFeature<Caller>().Actor, ct), ending.Token);
         var showing = line.OutAsync(ending.Token);
         try
         {
@@ -156,10 +160,12 @@ internal sealed class ExecBridge(ControlApiDependencies api)
         }
     }
 
-    private async Task RecordAsync(ServiceTask task, Actor actor, CancellationToken ct)
+    // Only the program: its arguments may be passwords, and viewers read events.
+    private async Task RecordAsync(ServiceTask task, ExecRequest start, Actor actor, CancellationToken ct)
     {
+        var program = start.Command is [{ } first, ..] ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(LongestProgram))}'" : "a command";
         var name = TaskItemMapper.NameOf(api.Store.Current, task);
-        var begun = new ClusterEvent(api.Time.GetUtcNow(), EventType.TaskExec, $"{actor} started a command in {name}.") { Stack = task.Stack, Service = task.Service, TaskId = task.Id, NodeId = task.NodeId, Actor = actor.Name, Address = actor.Address };
+        var begun = new ClusterEvent(api.Time.GetUtcNow(), EventType.TaskExec, $"{actor} started {program} in {name}.") { Stack = task.Stack, Service = task.Service, TaskId = task.Id, NodeId = task.NodeId, Actor = actor.Name, Address = actor.Address };
         try
         {
             await api.Store.UpdateAsync(tx => tx.AddEvent(begun), ct);

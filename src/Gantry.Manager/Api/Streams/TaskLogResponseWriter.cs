@@ -60,6 +60,12 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
         return WriteAsync(http, now => TasksOf(now, service.Id, run), ct);
     }
 
+    public Task OfStackAsync(HttpContext http, CancellationToken ct)
+    {
+        var stack = api.Store.Current.StackNamed(http.RouteText("name")).Name;
+        return WriteAsync(http, now => now.FindStack(stack) is null ? null : [.. now.ServicesOf(stack).SelectMany(s => now.TasksOf(s.Id))], ct);
+    }
+
     /// <param name="run">Null: of all runs, or of a service that is no job.</param>
     private static List<ServiceTask>? TasksOf(Snapshot state, ServiceId id, int? run) =>
         state.Find(id) is null ? null : [.. state.TasksOf(id).Where(t => run is null || t.Run == run)];

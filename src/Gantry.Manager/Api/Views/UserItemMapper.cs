@@ -9,10 +9,10 @@ namespace Gantry.Manager.Api.Views;
 /// <summary>Users and their credentials as the API shows them: never a secret or its hash.</summary>
 internal static class UserItemMapper
 {
-    public static UserItem Of(User user) => new(user.Name, user.Roles, user.Groups, user.PasswordHash is not null, user.CreatedAt);
+    public static UserItem Of(User user) => new(user.Name, user.Roles, user.Groups, user.PasswordHash is not null, user.CreatedAt) { AllowRules = user.AllowRules };
 
     public static UserGroupItem Of(Snapshot state, UserGroup group) =>
-        new(group.Name, group.Roles, [.. state.Users.Where(u => u.Groups.Contains(group.Name)).Select(u => u.Name)], group.CreatedAt);
+        new(group.Name, group.Roles, [.. state.Users.Where(u => u.Groups.Contains(group.Name)).Select(u => u.Name)], group.CreatedAt) { AllowRules = group.AllowRules };
 
     public static CredentialItem Of(Credential credential) => new(
         credential.Id, credential.Kind, credential.User, credential.Name, credential.Roles, credential.CreatedAt, credential.ExpiresAt, credential.LastUsedAt);

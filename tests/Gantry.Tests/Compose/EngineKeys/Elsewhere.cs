@@ -63,6 +63,8 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("services.*.configs", "in the container", "SecretTests.cs"),
         new(".secrets", "in the container", "SecretTests.cs"),
         new(".configs", "in the container", "SecretTests.cs"),
+        new("secrets.*.driver", "in the container", "SecretPluginTests.cs"),
+        new("secrets.*.driver_opts", "in the request to the plug-in", "SecretPluginTests.cs"),
         new("secrets.*.labels", "in `gantry secret inspect`", "SecretTests.cs"),
         new("configs.*.labels", "in `gantry config inspect`", "SecretTests.cs"),
         new("secrets.*", "in the container", "SecretTests.cs"),

@@ -43,6 +43,8 @@ public sealed class ApiFuzzTests
             using var request = new HttpRequestMessage(route.Method, Path(random, route) + Query(random, route.Rule));
             foreach (var header in Headers.Where(_ => random.Next(12) == 0))
                 request.Headers.TryAddWithoutValidation(header, Escaped(random));
+            if (random.Next(8) == 0)
+                request.Headers.Add("X-Caller", "nobody");
             var body = Body(random, route.Body ?? "{}");
             if (route.Method != HttpMethod.Get)
                 request.Content = new StringContent(body, Encoding.UTF8, "application/json");

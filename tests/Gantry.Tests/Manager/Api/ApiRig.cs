@@ -142,10 +142,12 @@ internal sealed class ApiRig : IAsyncDisposable
     /// <summary>Every deployment has succeeded.</summary>
     public Task WhenThroughAsync() => WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
 
-    public async Task<WebSocket> ConnectAsync(string path)
+    public async Task<WebSocket> ConnectAsync(string path, string? authorization = null)
     {
         var socket = new ClientWebSocket();
         socket.Options.AddSubProtocol("gantry.exec.v1");
+        if (authorization is not null)
+            socket.Options.SetRequestHeader("Authorization", authorization);
         await socket.ConnectAsync(new Uri($"ws://localhost{path}"), new HttpMessageInvoker(Handler()), Ct);
         return socket;
     }

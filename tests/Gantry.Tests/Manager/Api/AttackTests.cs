@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Headers;
@@ -9,6 +10,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Users;
 using Gantry.Model.Wire;
+using Gantry.Tests.Architecture;
 
 namespace Gantry.Tests.Manager.Api;
 
@@ -53,6 +55,37 @@ public sealed class AttackTests
     ];
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    /// <summary>S01 and S02: the whole matrix, as the running server answers to a token of each role. <c>UPDATE=1</c> rewrites the table.</summary>
+    [Fact]
+    public async Task Each_role_may_use_the_routes_of_the_documented_matrix_and_no_others()
+    {
+        await using var rig = await DryRunTests.PreparedAsync();
+        string[] roles = ["viewer", "deployer", "operator", "admin"];
+        List<(string, string)> callers = [("X-Caller", "nobody")];
+        foreach (var role in roles)
+            callers.Add(("Authorization", await UserTests.TokenAsync(rig, $"a-{role}", role)));
+
+        var table = new StringBuilder($"# Routes and roles\n\nWho may use which route of the API. A test asks a running server with a token of each role, and writes this table.\n\n| route | no login | {string.Join(" | ", roles)} |\n|---|---|---|---|---|---|\n");
+        foreach (var route in ApiRoute.Of(rig).OrderBy(r => r.Pattern, StringComparer.Ordinal).ThenBy(r => r.Method.Method, StringComparer.Ordinal))
+        {
+            table.Append(CultureInfo.InvariantCulture, $"| `{route}` |");
+            foreach (var caller in callers)
+            {
+                // The parameter is refused once the caller is admitted: so nothing is changed, and no stream is opened.
+                using var answer = await rig.SendAsync(route.Method, $"{route.Path}?unknown=1", route.Body, caller);
+                Assert.True(answer.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, $"{route} answered {(int)answer.StatusCode}");
+                table.Append(answer.StatusCode == HttpStatusCode.BadRequest ? " yes |" : " |");
+            }
+
+            table.Append('\n');
+        }
+
+        var path = Path.Combine(SourceTreeTests.Root(), "docs", "routes.md");
+        if (Environment.GetEnvironmentVariable("UPDATE") == "1")
+            await File.WriteAllTextAsync(path, $"{table}", Ct);
+        Assert.Equal(await File.ReadAllTextAsync(path, Ct), $"{table}");
+    }
 
     /// <summary>S03: asks every route for what belongs to a stack in which the caller has no role.</summary>
     [Fact]
@@ -167,6 +200,7 @@ public sealed class AttackTests
     [InlineData("Content-Length: 2\r\nContent-Length: 3\r\n\r\n{}", "400")]
     [InlineData("Content-Length: two\r\n\r\n{}", "400")]
     [InlineData("Transfer-Encoding: chunked\r\n\r\nz\r\n{}\r\n0\r\n\r\n", "400")]
+    [InlineData("Content-Length: 7\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n", "400")]
     [InlineData("Transfer-Encoding: nope\r\n\r\n{}", "400")]
     public async Task A_body_without_a_clear_end_is_refused_and_nothing_after_it_is_read(string body, string status)
     {
@@ -175,6 +209,33 @@ public sealed class AttackTests
         var answers = await rig.SendRawAsync($"POST /v1/join-tokens HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n{body}{Last}");
 
         Assert.Equal([status], answers.Split("HTTP/1.1 ").Skip(1).Select(a => a[..3]));
+    }
+
+    /// <summary>S16: a page whose name was pointed at this server is nobody, whatever address it comes from.</summary>
+    [Fact]
+    public async Task A_request_under_another_name_is_not_trusted()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var session = await SessionAsync(rig);
+
+        using var own = await rig.SendAsync(HttpMethod.Get, "/v1/stacks", null, ("Host", "attacker.test"), ("Origin", "http://attacker.test"), ("Cookie", "theirs=1"));
+        using var across = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop", "{}", ("Origin", "http://attacker.test"), session);
+
+        Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.Forbidden), (own.StatusCode, across.StatusCode));
+    }
+
+    /// <summary>S20: headers without end, and a body that does not come.</summary>
+    [Theory]
+    [InlineData(1000, 0, "431")]
+    [InlineData(0, 1000, "408")]
+    public async Task A_request_that_never_ends_is_cut_off(int headers, int missingBytes, string status)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var more = string.Concat(Enumerable.Range(0, headers).Select(i => $"X-{i}: a\r\n"));
+
+        var answer = await rig.SendRawAsync($"POST /v1/login HTTP/1.1\r\nHost: localhost\r\n{more}Content-Type: application/json\r\nContent-Length: {missingBytes + 1}\r\n\r\n{{");
+
+        Assert.StartsWith($"HTTP/1.1 {status}", answer, StringComparison.Ordinal);
     }
 
     /// <summary>S20: a small body cannot become a large one.</summary>
@@ -253,11 +314,12 @@ public sealed class AttackTests
     /// <summary>S12: what is open ends with the right to it.</summary>
     [Theory]
     [InlineData("PUT", "/v1/users/vera", """{"roles":["viewer:other"]}""")]
+    [InlineData("PUT", "/v1/users/vera", """{"allowRemove":["pid=host"]}""")]
     [InlineData("DELETE", "/v1/credentials/test", null)]
     public async Task A_stream_ends_when_its_user_may_no_longer_read_it(string method, string path, string? body)
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"],"allowAdd":["pid=host"]}""")).EnsureSuccessStatusCode().Dispose();
         using var stream = await rig.SendAsync(HttpMethod.Get, "/v1/events?watch=true", null, await TokenAsync(rig, "vera"));
         var events = await stream.Content.ReadAsStreamAsync(Ct);
         Assert.True(await events.ReadAsync(new byte[1], Ct) > 0);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Text.Json;
 using Gantry.Manager.Control;
 using Gantry.Manager.Dispatch;
@@ -10,7 +11,7 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Tests.Manager.Api;
 
-/// <summary>S24, S25 and S55: who may change stacks and no more gets nothing of a node, neither through a stack nor through what somebody else deployed.</summary>
+/// <summary>S24, S25, S31 and S55: who may change stacks and no more gets nothing of a node, neither through a stack nor through what somebody else deployed.</summary>
 public sealed class StackHostPrivilegeDetectorTests
 {
     private const string Plain = "services: {web: {image: a, environment: {A: b}, volumes: ['v:/v', '/anonymous', {type: tmpfs, target: /t}], cap_add: [CHOWN], cap_drop: [ALL], security_opt: ['no-new-privileges:true'], sysctls: {net.core.somaxconn: 1}, ipc: private, network_mode: none}, beside: {image: a, network_mode: 'service:web'}}\nvolumes: {v: {}}";
@@ -30,6 +31,11 @@ public sealed class StackHostPrivilegeDetectorTests
         { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: overlay, device: overlay, o: 'lowerdir=/,upperdir=/u,workdir=/w'}}}", "volumes.shop_v: driver local" },
         { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: nfs, o: addr=10.0.0.1, device: ':/'}}}", "volumes.shop_v: driver local" },
         { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver: plugin}}", "volumes.shop_v: driver plugin" },
+        { Web("secrets: [k]") + "\nsecrets: {k: {driver: vault, driver_opts: {path: root}}}", "services.web.secrets: of driver vault" },
+        { "services: {web: {image: 'localhost:5000/a'}}", "services.web.image: registry localhost:5000 on the node" },
+        { "services: {web: {image: '127.0.0.2:5000/a'}}", "services.web.image: registry 127.0.0.2:5000 on the node" },
+        { "services: {web: {image: '0.0.0.0:5000/a'}}", "services.web.image: registry 0.0.0.0:5000 on the node" },
+        { Web("gpus: all"), "services.web.devices: of driver any" },
         { Web("privileged: true"), "services.web.privileged: true" },
         { Web("cap_add: [ALL]"), "services.web.cap_add: ALL" },
         { Web("cap_add: [CAP_SYS_ADMIN]"), "SYS_ADMIN" },
@@ -46,6 +52,8 @@ public sealed class StackHostPrivilegeDetectorTests
         { Web("runtime: other"), "services.web.runtime: other" },
         { Web("post_start: [{command: ['x'], privileged: true}]"), "services.web.post_start.privileged: true" },
         { Web("pre_stop: [{command: ['x'], privileged: true}]"), "services.web.pre_stop.privileged: true" },
+        { Web("networks: [n]") + "\nnetworks: {n: {external: true, name: host}}", "networks.host: not created by Gantry" },
+        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {external: true}}", "volumes.v: not created by Gantry" },
         { Web("networks: [n]") + "\nnetworks: {n: {driver_opts: {com.docker.network.bridge.name: docker0}}}", "networks.shop_n: driver bridge with com.docker.network.bridge.name=docker0" },
     };
 
@@ -67,6 +75,68 @@ public sealed class StackHostPrivilegeDetectorTests
         rig.Rights = AccessLevel.Admin;
         using var allowed = await PutAsync(rig, compose, "?dryRun=true");
         Assert.Equal(HttpStatusCode.OK, allowed.StatusCode);
+    }
+
+    [Theory]
+    [MemberData(nameof(Reaching))]
+    public async Task The_rules_that_a_refusal_names_allow_the_deploy_until_they_are_removed(string compose, string field)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "deployer:shop"));
+        using var refused = await PutAsync(rig, compose, "?dryRun=true", dora);
+        var refusal = (await refused.Content.ReadFromJsonAsync(ApiJsonContext.Default.ApiProblem, TestContext.Current.CancellationToken))!.Detail;
+        Assert.Contains(field, refusal, StringComparison.Ordinal);
+        List<string> rules = [.. refusal.Split(" --allow-add ").Skip(1).Select(quoted => quoted.Trim('\''))];
+
+        foreach (var (change, expected) in new[] { (new StoreUserRequest(AllowAdd: rules), HttpStatusCode.OK), (new StoreUserRequest(AllowRemove: rules), HttpStatusCode.Forbidden) })
+        {
+            (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", JsonSerializer.Serialize(change, ApiJsonContext.Default.StoreUserRequest))).EnsureSuccessStatusCode().Dispose();
+            using var answer = await PutAsync(rig, compose, "?dryRun=true", dora);
+            Assert.Equal(expected, answer.StatusCode);
+        }
+    }
+
+    [Theory]
+    [InlineData("volumes=/srv:rw", "volumes: ['/srv:/h:ro']", true)]
+    [InlineData("volumes=/srv:ro", "volumes: ['/srv/:/h:ro']", true)]
+    [InlineData("volumes=/srv:ro", "volumes: ['/srv:/h']", false)]
+    [InlineData("volumes=/srv:ro", "volumes: [{type: bind, source: /srv, target: /h, read_only: true, bind: {recursive: writable}}]", false)]
+    [InlineData("volumes=/srv:rw", "volumes: ['/srv/link:/h']", false)]
+    [InlineData("volumes=/srv:rw", "volumes: ['/srv:/h'], privileged: true", false)]
+    [InlineData("cap_add=NET_ADMIN", "cap_add: [cap_net_admin]", true)]
+    [InlineData("cap_add=NET_ADMIN", "cap_add: [NET_ADMIN, SYS_ADMIN]", false)]
+    [InlineData("external.networks=proxy", "networks: [proxy]", true)]
+    [InlineData("external.networks=other", "networks: [proxy]", false)]
+    public async Task A_rule_of_a_group_allows_its_members_what_it_names_and_nothing_else(string rule, string setting, bool isAllowed)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/devs", $$"""{"roles":["deployer:shop"],"allowRules":["{{rule}}"]}""")).EnsureSuccessStatusCode().Dispose();
+        var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "viewer:shop"));
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"groups":["devs"]}""")).EnsureSuccessStatusCode().Dispose();
+
+        using var answer = await PutAsync(rig, Web(setting) + "\nnetworks: {proxy: {external: true}}", "?dryRun=true", dora);
+
+        Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, answer.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("""{"allowAdd":["privileged"]}""")]
+    [InlineData("""{"allowAdd":[null]}""")]
+    [InlineData("""{"allowAdd":["capadd=NET_ADMIN"]}""")]
+    [InlineData("""{"allowAdd":["cap_add=net_admin"]}""")]
+    [InlineData("""{"allowAdd":["volumes=/srv"]}""")]
+    [InlineData("""{"allowAdd":["volumes=/srv/:rw"]}""")]
+    [InlineData("""{"allowAdd":["volumes=/srv/*:rw"]}""")]
+    [InlineData("""{"allowRemove":["pid=host"]}""")]
+    public async Task A_change_of_rules_that_would_have_no_effect_is_refused(string change)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await UserTests.TokenAsync(rig, "dora", "deployer");
+
+        using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", change);
+
+        Assert.InRange((int)answer.StatusCode, 400, 422);
+        Assert.Empty(rig.Store.Current.FindUser("dora")!.AllowRules);
     }
 
     [Fact]
@@ -115,6 +185,7 @@ public sealed class StackHostPrivilegeDetectorTests
     [Theory]
     [InlineData("POST", "/v1/services/shop_web/scale", """{"replicas":2}""", HttpStatusCode.Accepted)]
     [InlineData("POST", "/v1/services/shop_plain/update", """{"image":"mine"}""", HttpStatusCode.Accepted)]
+    [InlineData("POST", "/v1/services/shop_plain/update", """{"image":"localhost:5000/mine"}""", HttpStatusCode.Forbidden)]
     [InlineData("POST", "/v1/services/shop_plain/run-once", """{"command":["sh"]}""", HttpStatusCode.OK)]
     [InlineData("GET", "/v1/tasks/shop_plain.1/exec", null, HttpStatusCode.BadRequest)]
     public async Task What_does_not_reach_out_beside_it_stays_theirs(string method, string path, string? body, HttpStatusCode expected)
@@ -176,7 +247,7 @@ public sealed class StackHostPrivilegeDetectorTests
         var state = rig.Store.Current;
         var told = NodeAssignments.For(SharedAssignments.Of(state), state.FindNode("n1")!.Id).Tasks.Values.Single(t => t.Revision == 3);
         Assert.Equal(["pid: host", "volumes: /srv of the node"], told.GrantedAccess);
-        Assert.Contains("privileged: true", HostPrivilegeDetector.Of(told.Container));
+        Assert.Contains("privileged: true", HostPrivilegeDetector.Of(told.Container).Select(p => p.Description));
     }
 
     [Theory]
@@ -200,7 +271,7 @@ public sealed class StackHostPrivilegeDetectorTests
 
     private static string Web(string line) => $"services: {{web: {{image: a, {line}}}}}";
 
-    private static Task<HttpResponseMessage> PutAsync(ApiRig rig, string compose, string query)
+    private static Task<HttpResponseMessage> PutAsync(ApiRig rig, string compose, string query, params (string, string)[] headers)
     {
         var request = ApiRig.Compose(compose);
         var bundle = request.Bundle with
@@ -209,6 +280,6 @@ public sealed class StackHostPrivilegeDetectorTests
             Variables = new Dictionary<string, string> { ["HOME"] = "/home/ann" },
             ProjectDirectory = "/project",
         };
-        return rig.SendAsync(HttpMethod.Put, $"/v1/stacks/shop{query}", JsonSerializer.Serialize(request with { Bundle = bundle }, ApiJsonContext.Default.DeployRequest));
+        return rig.SendAsync(HttpMethod.Put, $"/v1/stacks/shop{query}", JsonSerializer.Serialize(request with { Bundle = bundle }, ApiJsonContext.Default.DeployRequest), headers);
     }
 }

@@ -176,6 +176,24 @@ public sealed class StreamTests
         Assert.Single(text.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 
+    /// <summary>S12.</summary>
+    [Fact]
+    public async Task Logs_and_a_shell_end_within_five_seconds_after_their_user_lost_the_role()
+    {
+        await using var rig = await DeployedAsync();
+        var dora = await UserTests.TokenAsync(rig, "dora", "deployer");
+        rig.Worker = request => request.Kind == WorkerStreamType.Exec ? DuplexStream.CreatePair().Item1 : Lines([("a", 1)]);
+        using var logs = await rig.SendAsync(HttpMethod.Get, "/v1/stacks/shop/logs?follow=true", null, ("Authorization", dora));
+        var lines = await logs.Content.ReadAsStreamAsync(Ct);
+        Assert.True(await lines.ReadAsync(new byte[1], Ct) > 0);
+        using var shell = await rig.ConnectAsync("/v1/tasks/shop_web.1/exec", dora);
+
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"roles":["viewer:other"]}""")).EnsureSuccessStatusCode().Dispose();
+
+        await Task.WhenAll(Assert.ThrowsAnyAsync<IOException>(() => lines.CopyToAsync(Stream.Null, Ct)), Assert.ThrowsAsync<WebSocketException>(() => ReceiveAsync(shell)))
+            .WaitAsync(TimeSpan.FromSeconds(5), Ct);
+    }
+
     [Fact]
     public async Task A_commands_streams_and_exit_code_go_through()
     {
@@ -200,6 +218,7 @@ public sealed class StreamTests
         // S51: who had a shell, and where.
         var events = await rig.GetAsync("/v1/events?type=task.exec", ApiJsonContext.Default.ListResponseEventItem);
         Assert.Equal(("ann", "shop", "web"), (Assert.Single(events.Items).Event.Actor, events.Items[0].Event.Stack, events.Items[0].Event.Service));
+        Assert.Contains("'cat'", events.Items[0].Event.Message, StringComparison.Ordinal);
     }
 
     [Fact]

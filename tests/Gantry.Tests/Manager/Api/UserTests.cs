@@ -6,7 +6,6 @@ using Gantry.Manager.Control;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
 using Gantry.Model.Users;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Tests.Manager.Api;
 
@@ -118,7 +117,7 @@ public sealed class UserTests
         await using var rig = await ApiRig.StartAsync();
         rig.Worker = _ => new MemoryStream();
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"x"}""")).EnsureSuccessStatusCode().Dispose();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { ForeignVolumes = ["pgdata"], MadeVolumes = [new VolumeSpec("shop_old")] }), Ct);
+        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { ForeignVolumes = ["pgdata", "shop_theirs"], MadeVolumes = [new("shop_old"), new("shop_db_data") { Stack = "shop" }, new("shop_backup_data") { Stack = "shop_backup" }] }), Ct);
         var dora = await TokenAsync(rig, "dora", "deployer:shop");
 
         (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/theirs", """{"value":"eA=="}""")).EnsureSuccessStatusCode().Dispose();
@@ -126,7 +125,9 @@ public sealed class UserTests
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['d:/d']", "volumes: {d: {name: pgdata}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("networks: [n]", "networks: {n: {external: true, name: other_default}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("secrets: [theirs]", "secrets: {theirs: {external: true}}"));
-        Assert.Equal(HttpStatusCode.Accepted, await DeployAsync("volumes: ['d:/d']", "volumes: {d: {name: shop_old}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['theirs:/d']", "volumes: {theirs: {}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['backup_data:/d']", "volumes: {backup_data: {}}"));
+        Assert.Equal(HttpStatusCode.Accepted, await DeployAsync("volumes: ['old:/o', 'db_data:/d']", "volumes: {old: {}, db_data: {}}"));
 
         Assert.Equal(("ann", "dora"), (rig.Store.Current.FindRegistry("r.example")?.Username, rig.Store.Current.FindRegistry("new.example")?.Username));
 
@@ -153,6 +154,23 @@ public sealed class UserTests
         var me = await MeAsync(rig, inShop);
         Assert.Null(me.Role);
         Assert.Equal(Role.Operator, me.Stacks["shop"]);
+    }
+
+    [Fact]
+    public async Task The_tokens_of_another_user_can_be_neither_seen_nor_revoked_nor_created()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var (ana, olga) = (await TokenAsync(rig, "ana", "admin"), ("Authorization", await TokenAsync(rig, "olga", "operator")));
+        var theirs = rig.Store.Current.Credentials.Single(c => c.User == "ana").Id;
+
+        var listed = await TextAsync(rig, "/v1/credentials", olga.Item2, HttpStatusCode.OK);
+        using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{theirs}", null, olga);
+        using var created = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"token","name":"mine","user":"ana"}""", olga);
+
+        var own = Assert.Single(JsonSerializer.Deserialize(listed, ApiJsonContext.Default.ListResponseCredentialItem)!.Items);
+        Assert.Equal(("olga", true), (own.User, own.LastUsedAt is not null));
+        Assert.Equal((HttpStatusCode.NotFound, HttpStatusCode.Forbidden), (revoked.StatusCode, created.StatusCode));
+        Assert.Equal(Role.Admin, (await MeAsync(rig, ana)).Role);
     }
 
     [Fact]
@@ -223,6 +241,8 @@ public sealed class UserTests
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("/v1/services/web/restart", Body, Fresh(TimeProvider.System.GetUtcNow())));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(-6))));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"Bearer {key}"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("/v1/services/web/scale?dryRun=false", Body, Fresh(TimeProvider.System.GetUtcNow())));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{RequestSignature.Sign(key, "PUT", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow())}"));
 
         async Task<HttpStatusCode> StatusAsync(string path, string body, string authorization)
         {
@@ -329,7 +349,7 @@ public sealed class UserTests
         rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(request, ApiJsonContext.Default.LoginRequest));
 
     /// <returns>The header with which requests come from a new user with this role.</returns>
-    private static async Task<string> TokenAsync(ApiRig rig, string user, string role)
+    internal static async Task<string> TokenAsync(ApiRig rig, string user, string role)
     {
         using var made = await rig.SendAsync(HttpMethod.Put, $"/v1/users/{user}", $$"""{"roles":["{{role}}"]}""");
         Assert.Equal(HttpStatusCode.OK, made.StatusCode);

@@ -72,6 +72,25 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
         Assert.True(certificate.RetryAt > TimeProvider.System.GetUtcNow().AddSeconds(30));
     }
 
+    [Fact]
+    public async Task A_server_that_limits_the_rate_is_left_alone_for_as_long_as_it_asks()
+    {
+        Lead();
+        await RouteAsync("web", "many.test", IngressTlsKeywords.Auto);
+        var directory = $$"""{"newNonce":"http://{{_acme.LocalEndpoint}}/nonce","newAccount":"http://{{_acme.LocalEndpoint}}/account"}""";
+        foreach (var (head, body) in new[] { ("200 OK", directory), ("200 OK\r\nReplay-Nonce: a", ""), ("429 Too Many Requests\r\nRetry-After: 10800", """{"detail":"Too many orders."}""") })
+        {
+            using var asked = await _acme.AcceptTcpClientAsync(Ct);
+            _ = await asked.GetStream().ReadAsync(new byte[4096], Ct);
+            await asked.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
+            await asked.GetStream().CopyToAsync(Stream.Null, Ct);
+        }
+
+        var certificate = await WhenAsync(GeneratedIngressCertificateNames.OfAcme("many.test"));
+        Assert.Contains("Too many orders.", certificate.Problem, StringComparison.Ordinal);
+        Assert.Equal(TimeProvider.System.GetUtcNow().AddHours(3), certificate.RetryAt!.Value, TimeSpan.FromMinutes(1));
+    }
+
     private void Lead()
     {
         var settings = new AcmeSettings(new Uri($"http://{_acme.LocalEndpoint}/dir"));

@@ -35,8 +35,9 @@ public sealed class RequiredIngressCertificateFinderTests
         var certificate = IngressCertificateFactory.Sign(new StoredIngressCertificate("internal:own.test", IngressCertificateSource.Internal, Now), "own.test", authority, _box, Now);
         _tx.Put(certificate);
 
-        Assert.DoesNotContain("internal:own.test", Due(certificate.RenewAt.AddSeconds(-1)));
-        Assert.Contains("internal:own.test", Due(certificate.RenewAt));
+        var life = certificate.ValidUntil - certificate.ValidFrom;
+        Assert.DoesNotContain("internal:own.test", Due(certificate.ValidFrom + (life * 0.66)));
+        Assert.Contains("internal:own.test", Due(certificate.ValidFrom + (life * 0.67)));
         Assert.Equal((1, "own.test"), (certificate.Version, Assert.Single(certificate.Hosts)));
     }
 

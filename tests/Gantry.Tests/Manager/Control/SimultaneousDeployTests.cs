@@ -47,6 +47,20 @@ public sealed class SimultaneousDeployTests
             new ChangeContext(tx, new Actor("ann"), default, IdGenerator.Seeded(stack.Name.Length)), new PreparedStackDeployment(stack, [], [], Prune: true, StackEtagPrecondition.None));
     }
 
+    [Fact]
+    public async Task Another_stack_gets_no_path_of_a_host()
+    {
+        await using var rig = await ChangeRig.OpenAsync();
+        await rig.DeployAsync(Routed("/"));
+
+        var outcome = ChangeRig.Deployer().Apply(
+            new ChangeContext(rig.Store.Begin(), new Actor("ann"), default, IdGenerator.Seeded(7)), new PreparedStackDeployment(Routed("/login") with { Name = "blog" }, [], [], Prune: true, StackEtagPrecondition.None));
+
+        Assert.Contains("the host a.test", Assert.IsType<StackChangeOutcome.Rejected>(outcome).Reason, StringComparison.Ordinal);
+
+        static StackSpec Routed(string path) => Shop(Web() with { Ingress = [new IngressRoute(80) { Hosts = ["a.test"], Paths = [path] }] });
+    }
+
     private static StackSpec Shop(params ServiceSpec[] services) => new("shop", services, [], []);
 
     private static ServiceSpec Web(int port = 0) => new("web", new ContainerSpec("web:1"))

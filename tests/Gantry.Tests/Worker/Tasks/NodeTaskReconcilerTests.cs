@@ -121,7 +121,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         Assert.Equal((false, true), (File.Exists(left), File.Exists(needed)));
 
         async Task<string?> FileAsync(AssignedTask task) =>
-            (await _worker.Node.Files.MountAsync(task, () => throw new InvalidOperationException("It is no template."), Ct)).Mounts.Single().Source;
+            (await _worker.Node.Files.MountAsync(task, _worker.Node.Self, _worker.Node.Engine, Ct)).Mounts.Single().Source;
     }
 
     [Fact]

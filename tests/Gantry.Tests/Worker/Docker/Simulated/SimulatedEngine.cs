@@ -125,6 +125,9 @@ internal sealed class SimulatedEngine : IEngine
         return Info;
     }
 
+    public Task<byte[]> GetSecretAsync(string plugin, SecretProviderRequest request, CancellationToken ct) =>
+        throw EngineException.Refused(null, new EngineCallDescription("get a secret from plug-in", plugin), "it is not installed on this node");
+
     public async Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct)
     {
         var call = new EngineCallDescription("log in to registry", login.Server);

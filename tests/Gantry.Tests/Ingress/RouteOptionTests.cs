@@ -1,0 +1,292 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.WebSockets;
+using System.Text;
+using Gantry.Ingress.Forwarding;
+using Gantry.Ingress.Routing;
+using Gantry.Model.Ingress;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Gantry.Tests.Ingress;
+
+/// <summary>What each option of a route does to requests, between a real listener and tasks that are real web servers.</summary>
+public sealed class RouteOptionTests : IAsyncLifetime
+{
+    private const string First = "127.0.0.2";
+    private const string Second = "127.0.0.3";
+
+    private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(200);
+
+    private readonly IngressRouteTableBuilder _tables = new(drain: Short, TimeProvider.System);
+    private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, UseCookies = false });
+    private readonly ConcurrentDictionary<string, bool> _sick = new();
+    private readonly List<WebApplication> _apps = [];
+    private RequestHandler _handler = null!;
+    private Uri _ingress = null!;
+    private IngressRoute _route = null!;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _ingress = await ListenAsync(IPAddress.Loopback, HttpProtocols.Http1, http => _handler.AnswerAsync(http));
+        _handler = new RequestHandler(new RequestForwarder(_apps[0].Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System), new ServiceRequestCounters(), new AccessLog("/dev/null", TimeProvider.System), TimeProvider.System);
+        var port = (await ListenAsync(IPAddress.Parse(First), HttpProtocols.Http1, TaskAsync)).Port;
+        await ListenAsync(IPAddress.Parse(Second), HttpProtocols.Http1, TaskAsync, port);
+        _route = new IngressRoute(port);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        _tables.Dispose();
+        foreach (var app in _apps)
+            await app.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("127.0.0.0/8", null, 200)]
+    [InlineData("10.0.0.0/8", null, 403)]
+    [InlineData(null, "127.0.0.1/32", 403)]
+    [InlineData("127.0.0.0/8", "127.0.0.1/32", 403)]
+    public async Task Only_allowed_addresses_that_are_not_denied_pass(string? allow, string? deny, int status)
+    {
+        Use(_route with { Allow = allow is null ? [] : [allow], Deny = deny is null ? [] : [deny] }, First);
+
+        Assert.Equal(status, (await GetAsync("/", ("X-Forwarded-For", "10.0.0.1"))).Status);
+    }
+
+    [Theory]
+    [InlineData("ann:geheim", true, 200)]
+    [InlineData("ann:wrong", true, 401)]
+    [InlineData("", true, 401)]
+    [InlineData("ann:geheim", false, 401)]
+    public async Task Basic_auth_admits_the_users_of_its_secret_and_nobody_before_that_has_arrived(string login, bool hasSecret, int status)
+    {
+        var config = ConfigOf(_route with { BasicAuth = "users" }, First) with { Passwords = [new("users", 1) { Text = hasSecret ? "ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk=" : null }] };
+        _handler.Use(_tables.Build(config), config);
+
+        var answer = await GetAsync("/", ("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(login))}"));
+
+        Assert.Equal((status, status == 401), (answer.Status, answer.Headers.ContainsKey("WWW-Authenticate")));
+    }
+
+    [Theory]
+    [InlineData("https://new.test", false, 307, "https://new.test/a?b=c")]
+    [InlineData("https://new.test/start", true, 308, "https://new.test/start")]
+    public async Task A_redirect_keeps_the_path_unless_it_names_one(string to, bool isPermanent, int status, string location)
+    {
+        Use(_route with { RedirectTo = to, IsPermanent = isPermanent });
+
+        var answer = await GetAsync("/a?b=c");
+
+        Assert.Equal((status, location), (answer.Status, answer.Headers["Location"]));
+    }
+
+    [Fact]
+    public async Task A_task_gets_the_clients_host_with_the_new_path_and_headers_and_its_own_headers_are_changed()
+    {
+        Use(
+            _route with
+            {
+                Replace = new PathRewriteRule("^/old/(.*)", "/new/$1"),
+                RequestHeaders = new Dictionary<string, string> { ["X-Set"] = "ours", ["X-Gone"] = "" },
+                ResponseHeaders = new Dictionary<string, string> { ["X-Frame-Options"] = "DENY", ["X-Task"] = "" },
+            },
+            First);
+
+        var answer = await GetAsync("/old/page", ("Host", "Shop.test"), ("X-Set", "theirs"), ("X-Gone", "here"));
+
+        Assert.Equal("Shop.test /new/page ours ", answer.Body);
+        Assert.Equal(("DENY", false), (answer.Headers["X-Frame-Options"], answer.Headers.ContainsKey("X-Task")));
+    }
+
+    [Fact]
+    public async Task During_maintenance_clients_read_its_text()
+    {
+        Use(_route with { Maintenance = "Back at noon." }, First);
+
+        Assert.Equal((503, "Back at noon.\n"), await GetAsync("/") is var answer ? (answer.Status, answer.Body) : default);
+    }
+
+    [Theory]
+    [InlineData(LoadBalancingPolicy.RoundRobin, 2)]
+    [InlineData(LoadBalancingPolicy.Random, 2)]
+    [InlineData(LoadBalancingPolicy.PowerOfTwo, 2)]
+    [InlineData(LoadBalancingPolicy.Hash, 1)]
+    public async Task A_policy_spreads_the_requests_of_one_client_or_keeps_them_together(LoadBalancingPolicy policy, int tasks)
+    {
+        Use(_route with { Policy = policy }, First, Second);
+
+        Assert.Equal(tasks, (await TasksAsync(40)).Count);
+    }
+
+    [Fact]
+    public async Task The_task_with_the_fewest_open_requests_gets_the_next()
+    {
+        Use(_route with { Policy = LoadBalancingPolicy.LeastRequests }, First, Second);
+        using var open = await _http.GetAsync(new Uri(_ingress, "/events"), HttpCompletionOption.ResponseHeadersRead, Ct);
+
+        Assert.NotEqual(open.Headers.GetValues("X-Task").Single(), Assert.Single(await TasksAsync(4)));
+    }
+
+    [Fact]
+    public async Task A_sticky_client_stays_with_its_task_as_long_as_that_is_there()
+    {
+        Use(_route with { IsSticky = true }, First, Second);
+        var first = await GetAsync("/");
+        var cookie = ("Cookie", first.Headers["Set-Cookie"].Split(';')[0]);
+
+        Assert.Equal([first.Headers["X-Task"]], await TasksAsync(4, cookie));
+        var other = first.Headers["X-Task"] == First ? Second : First;
+        Use(_route with { IsSticky = true }, other);
+        Assert.Equal([other], await TasksAsync(1, cookie));
+    }
+
+    [Fact]
+    public async Task A_task_that_fails_its_health_check_gets_no_requests_even_if_it_is_the_last()
+    {
+        Use(_route with { Health = new IngressHealthCheck("/health", Short) }, First, Second);
+
+        _sick[First] = true;
+        await UntilAsync(Second);
+        _sick[Second] = true;
+        await UntilAsync("503");
+        _sick[First] = false;
+        await UntilAsync(First);
+
+        async Task UntilAsync(string only)
+        {
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+            patience.CancelAfter(TimeSpan.FromSeconds(30));
+            while (!(await TasksAsync(4)).SetEquals([only]))
+                patience.Token.ThrowIfCancellationRequested();
+        }
+    }
+
+    [Fact]
+    public async Task A_task_that_does_not_begin_its_answer_or_falls_silent_is_given_up()
+    {
+        Use(_route with { ResponseTimeout = Short }, First);
+        Assert.Equal(504, (await GetAsync("/never")).Status);
+
+        Use(_route with { IdleTimeout = Short }, First);
+        await Assert.ThrowsAsync<HttpRequestException>(async () => (await _http.GetAsync(new Uri(_ingress, "/events"), Ct)).EnsureSuccessStatusCode());
+    }
+
+    [Fact]
+    public async Task Events_arrive_as_they_are_written_and_end_soon_after_their_task_has_left()
+    {
+        Use(_route, First);
+        using var events = new StreamReader(await _http.GetStreamAsync(new Uri(_ingress, "/events"), Ct));
+        Assert.Equal("data: first", await events.ReadLineAsync(Ct));
+
+        Use(_route, Second);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => events.ReadToEndAsync(Ct));
+    }
+
+    [Fact]
+    public async Task A_web_socket_goes_on_over_a_new_configuration()
+    {
+        Use(_route, First);
+        using var socket = new ClientWebSocket();
+        await socket.ConnectAsync(new Uri($"ws://{_ingress.Authority}/"), Ct);
+
+        Use(_route with { IsSticky = true }, First, Second);
+
+        var echo = new byte[5];
+        await socket.SendAsync("hello"u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, Ct);
+        await socket.ReceiveAsync(echo, Ct);
+        Assert.Equal("hello"u8.ToArray(), echo);
+    }
+
+    [Fact]
+    public async Task A_grpc_call_reaches_its_task_over_http2_and_returns_with_its_trailers()
+    {
+        var task = await ListenAsync(IPAddress.Parse(First), HttpProtocols.Http2, async http =>
+        {
+            await http.Request.Body.CopyToAsync(http.Response.Body, Ct);
+            http.Response.AppendTrailer("grpc-status", "0");
+        });
+        var ingress = await ListenAsync(IPAddress.Loopback, HttpProtocols.Http2, _handler.AnswerAsync);
+        Use(new IngressRoute(task.Port), First);
+        byte[] message = [0, 0, 0, 0, 1, 7];
+        using var call = new HttpRequestMessage(HttpMethod.Post, new Uri(ingress, "/shop.Orders/Get"))
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = new ByteArrayContent(message) { Headers = { ContentType = new("application/grpc") } },
+        };
+
+        using var answer = await _http.SendAsync(call, Ct);
+
+        Assert.Equal(message, await answer.Content.ReadAsByteArrayAsync(Ct));
+        Assert.Equal(["0"], answer.TrailingHeaders.GetValues("grpc-status"));
+    }
+
+    private static IngressConfig ConfigOf(IngressRoute route, params string[] tasks) => new([new IngressBackendService("shop", "web", [route], tasks)]);
+
+    private void Use(IngressRoute route, params string[] tasks)
+    {
+        var config = ConfigOf(route, tasks);
+        _handler.Use(_tables.Build(config), config);
+    }
+
+    private async Task<(int Status, string Body, Dictionary<string, string> Headers)> GetAsync(string path, params (string Name, string Value)[] headers)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(_ingress, path));
+        foreach (var (name, value) in headers)
+            request.Headers.TryAddWithoutValidation(name, value);
+        using var response = await _http.SendAsync(request, Ct);
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync(Ct), response.Headers.NonValidated.ToDictionary(h => h.Key, h => $"{h.Value}"));
+    }
+
+    /// <returns>The tasks that answered so many requests; the status where none did.</returns>
+    private async Task<HashSet<string>> TasksAsync(int requests, params (string, string)[] headers)
+    {
+        HashSet<string> tasks = [];
+        for (var i = 0; i < requests; i++)
+            tasks.Add(await GetAsync("/", headers) is var answer && answer.Status == 200 ? answer.Headers["X-Task"] : $"{answer.Status}");
+        return tasks;
+    }
+
+    private async Task TaskAsync(HttpContext http)
+    {
+        var (request, self) = (http.Request, $"{http.Connection.LocalIpAddress}");
+        http.Response.Headers["X-Task"] = self;
+        if (http.WebSockets.IsWebSocketRequest)
+        {
+            using var socket = await http.WebSockets.AcceptWebSocketAsync();
+            var buffer = new byte[16];
+            await socket.SendAsync(buffer.AsMemory(0, (await socket.ReceiveAsync(buffer, Ct)).Count), WebSocketMessageType.Text, endOfMessage: true, Ct);
+            await socket.ReceiveAsync(buffer, http.RequestAborted);
+            return;
+        }
+
+        http.Response.StatusCode = request.Path == "/health" && _sick.GetValueOrDefault(self) ? 500 : 200;
+        if (request.Path != "/never")
+            await http.Response.WriteAsync(request.Path == "/events" ? "data: first\n\n" : $"{request.Host} {request.Path} {request.Headers["X-Set"]} {request.Headers["X-Gone"]}", Ct);
+        if (request.Path.Value is "/never" or "/events")
+            await new TaskCompletionSource().Task.WaitAsync(http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task<Uri> ListenAsync(IPAddress address, HttpProtocols protocols, RequestDelegate answer, int port = 0)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddLogging().AddHttpForwarder();
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(address, port, listen => listen.Protocols = protocols));
+        var app = builder.Build();
+        _apps.Add(app);
+        if (!address.Equals(IPAddress.Loopback))
+            app.UseWebSockets();
+        app.Run(answer);
+        await app.StartAsync(Ct);
+        return new Uri(app.Urls.First());
+    }
+}
