@@ -22,7 +22,8 @@ builder.Services.AddMudServices(options =>
     (options.SnackbarConfiguration.ShowTransitionDuration, options.SnackbarConfiguration.HideTransitionDuration, options.SnackbarConfiguration.MaximumOpacity) = (0, 0, 100);
 });
 builder.Services.AddSingleton(new HttpClient { BaseAddress = new Uri(builder.HostEnvironment.BaseAddress), Timeout = Timeout.InfiniteTimeSpan });
-builder.Services.AddSingleton<TimeProvider, BrowserTimeProvider>();
+builder.Services.AddSingleton<BrowserTimeProvider>();
+builder.Services.AddSingleton<TimeProvider>(services => services.GetRequiredService<BrowserTimeProvider>());
 builder.Services.AddSingleton<GantryApiClient>();
 builder.Services.AddSingleton<ClusterStateCache>();
 builder.Services.AddScoped<UserActionRunner>();

@@ -2,13 +2,30 @@ using Microsoft.JSInterop;
 
 namespace Gantry.Web.Client;
 
-/// <summary>The clock of the reader's machine, with its time zone: the runtime in the browser knows only UTC.</summary>
+/// <summary>
+/// The server's clock, since every time that pages show is the server's, in the reader's time zone: the runtime in the browser knows
+/// only UTC.
+/// </summary>
 public sealed class BrowserTimeProvider(IJSRuntime browser) : TimeProvider
 {
+    /// <summary>A <c>Date</c> header has whole seconds, and servers renew it once a second.</summary>
+    private static readonly TimeSpan Inaccuracy = TimeSpan.FromSeconds(3);
+
     private TimeZoneInfo? _zone;
+    private TimeSpan _serverAhead;
 
     public override TimeZoneInfo LocalTimeZone =>
         _zone ??= TimeZoneInfo.CreateCustomTimeZone("browser", TimeSpan.FromMinutes(((IJSInProcessRuntime)browser).Invoke<int>("gantry.minutesAheadOfUtc")), displayName: null, standardDisplayName: null);
+
+    public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + _serverAhead;
+
+    /// <param name="date">The <c>Date</c> header of a response that has just arrived.</param>
+    /// <param name="sent">Timestamp of its request: the header was written at some moment since then.</param>
+    public void Synchronize(DateTimeOffset date, long sent)
+    {
+        if ((date - GetUtcNow()).Duration() > Inaccuracy + GetElapsedTime(sent))
+            _serverAhead = date - base.GetUtcNow();
+    }
 }
 
 /// <summary>Moments as the reader's clock shows them.</summary>

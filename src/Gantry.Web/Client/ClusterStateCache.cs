@@ -18,6 +18,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     /// <summary>Pages that take long to render do so less often, and leave time to read what arrives and to answer their reader.</summary>
     private const int TimesRendering = 4;
     private static readonly TimeSpan ShortInterruption = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan AgesEvery = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _ending = new();
@@ -26,10 +27,13 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     private TimeSpan _pause = Burst;
     private int _open;
     private bool _wasLost;
-    private DateTimeOffset _lastOpen = time.GetUtcNow();
+    private long _lastOpen = time.GetTimestamp();
 
     /// <summary>Something changed: pages render again.</summary>
     public event Action? Changed;
+
+    /// <summary>Some seconds have passed: ages are written again.</summary>
+    public event Action? Ticked;
 
     public CallerItem? Me { get; private set; }
 
@@ -58,13 +62,16 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     public IEnumerable<Deployment> FailedDeployments =>
         Deployments.Items.GroupBy(d => d.Stack).Select(ofStack => ofStack.MaxBy(d => d.CreatedAt)!).Where(d => d.State == DeploymentState.Failed);
 
-    /// <summary>Enough is known to say whether all is well.</summary>
+    /// <summary>Enough is known to draw the overview.</summary>
     public bool HasOverview => Services.IsLoaded;
+
+    /// <summary>Nodes and deployments are known too, as far as the user may see them: only then can a page say that all is well.</summary>
+    public bool KnowsAllProblems => HasOverview && Deployments.IsLoaded && (Nodes.IsLoaded || Me is { Role: null });
 
     public bool IsLoaded => HasOverview && Stacks.IsLoaded && Tasks.IsLoaded;
 
     /// <summary>False while the server does not answer: what the pages show may be old. A short interruption is not worth a word.</summary>
-    public bool IsConnected => _open > 0 || time.GetUtcNow() - _lastOpen < ShortInterruption;
+    public bool IsConnected => _open > 0 || time.GetElapsedTime(_lastOpen) < ShortInterruption;
 
     /// <summary>Nobody is logged in, or not any more.</summary>
     public bool NeedsLogin { get; private set; }
@@ -100,6 +107,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         _ = AnnounceAsync();
         _ = FollowAsync(Deployments, _ending.Token);
         _ = FollowAsync(Events, _ending.Token);
+        _ = RenewAgesAsync(_ending.Token);
         if (Me?.Role is null)
             return;
         _ = FollowAsync(Nodes, _ending.Token);
@@ -150,9 +158,19 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             }
 
             if (isOpen)
-                (_open, _lastOpen, _wasLost) = (_open - 1, time.GetUtcNow(), _wasLost || _open == 1);
+                (_open, _lastOpen, _wasLost) = (_open - 1, time.GetTimestamp(), _wasLost || _open == 1);
             _ = AnnounceAsync();
             await Task.Delay(RetryAfter, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Where nothing happens, "just now" would stand for ever.</summary>
+    private async Task RenewAgesAsync(CancellationToken ct)
+    {
+        while (!ct.IsCancellationRequested)
+        {
+            await Task.Delay(AgesEvery, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Ticked?.Invoke();
         }
     }
 

@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Components.WebAssembly.Http;
 namespace Gantry.Web.Client;
 
 /// <summary>The public API, with the cookie of the page's session.</summary>
-public sealed class GantryApiClient(HttpClient http)
+public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
 {
     private const int LogChunk = 64 << 10;
 
@@ -46,7 +46,7 @@ public sealed class GantryApiClient(HttpClient http)
     }
 
     /// <summary>What containers write, as it arrives: first nothing, once the server answers, then all lines that are there at a time.</summary>
-    /// <param name="path">Of a service or task, for example <c>v1/services/shop_web/logs?tail=100</c>.</param>
+    /// <param name="path">Of a stack, service or task, for example <c>v1/services/shop_web/logs?tail=100</c>.</param>
     /// <inheritdoc cref="GetAsync" path="/exception"/>
     public async IAsyncEnumerable<IReadOnlyList<LogLine>> ReadLogsAsync(string path, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -100,6 +100,7 @@ public sealed class GantryApiClient(HttpClient http)
     private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken ct)
     {
         HttpResponseMessage answer;
+        var sent = time.GetTimestamp();
         try
         {
             answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
@@ -109,6 +110,8 @@ public sealed class GantryApiClient(HttpClient http)
             throw new ApiException(0, "The server does not respond.", []);
         }
 
+        if (answer.Headers.Date is { } date)
+            time.Synchronize(date, sent);
         if (answer.IsSuccessStatusCode)
             return answer;
         using (answer)

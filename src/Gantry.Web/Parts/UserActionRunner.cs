@@ -4,7 +4,7 @@ using MudBlazor;
 namespace Gantry.Web.Parts;
 
 /// <summary>Makes the changes that a user asks for, and says what happened, with the command that does the same.</summary>
-public sealed class UserActionRunner(ISnackbar toasts, IDialogService dialogs)
+public sealed class UserActionRunner(ISnackbar toasts, IDialogService dialogs, GantryApiClient api)
 {
     /// <summary>A refusal is a sentence or two, with what to do instead.</summary>
     private const int RefusalMilliseconds = 15_000;
@@ -39,6 +39,10 @@ public sealed class UserActionRunner(ISnackbar toasts, IDialogService dialogs)
             new DialogOptions { MaxWidth = MaxWidth.ExtraSmall, FullWidth = true, CloseOnEscapeKey = true });
         return await asked.Result is { Canceled: false } && await RunAsync(done, confirmation.Command, change);
     }
+
+    /// <summary>Deploys an earlier revision of a stack.</summary>
+    public Task RollBackAsync(string stack, int revision) => RunAsync(
+        $"Rolling {stack} back to revision {revision}.", $"gantry stack rollback {stack} {revision}", () => api.SendAsync(HttpMethod.Post, $"v1/stacks/{stack}/rollback?revision={revision}"));
 
     /// <summary>Says why something that the user asked for does not happen.</summary>
     public void Refuse(string reason) => Say(reason, command: null, Severity.Error);

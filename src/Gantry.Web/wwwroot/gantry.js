@@ -1,3 +1,20 @@
+// The content security policy refuses inline styles, so that no text can bring any with it. Blazor, MudBlazor and the terminal set theirs
+// from scripts, but in ways that count as inline: here they are turned into ways that do not.
+{
+    const { nonce } = document.currentScript;
+    const { createElement } = Document.prototype;
+    const { setAttribute } = Element.prototype;
+    Document.prototype.createElement = function (name, options) {
+        const element = createElement.call(this, name, options);
+        if (name === 'style') element.nonce = nonce;
+        return element;
+    };
+    Element.prototype.setAttribute = function (name, value) {
+        if (name === 'style') this.style.cssText = value;
+        else setAttribute.call(this, name, value);
+    };
+}
+
 const systemTheme = matchMedia('(prefers-color-scheme: dark)');
 const isDark = () => gantry.appearance() === 'system' ? systemTheme.matches : gantry.appearance() === 'dark';
 

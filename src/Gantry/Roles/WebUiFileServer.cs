@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Roles;
@@ -10,14 +11,14 @@ internal static class WebUiFileServer
     private const string Compressed = ".br";
     private const string Index = "index.html";
 
-    /// <summary>MudBlazor sets style attributes, hence the one exception. Scripts run only from files of ours.</summary>
-    private const string Policy =
-        "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; "
-        + "base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
+    /// <summary>Scripts run only from files of ours. Styles come from there too, or from those scripts, which know the nonce.</summary>
+    private const string Policy = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; img-src 'self' data:; base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
+
+    /// <summary>Stands for the nonce in <c>index.html</c>.</summary>
+    private const string NonceMark = "STYLE_NONCE";
 
     private static readonly Dictionary<string, string> Types = new(StringComparer.Ordinal)
     {
-        [".html"] = "text/html; charset=utf-8",
         [".css"] = "text/css; charset=utf-8",
         [".js"] = "text/javascript; charset=utf-8",
         [".wasm"] = "application/wasm",
@@ -33,18 +34,37 @@ internal static class WebUiFileServer
         var path = http.Request.Path.Value ?? "/";
         if (http.Connection.LocalIpAddress is null || http.Request.Method != HttpMethods.Get || http.Request.Path.StartsWithSegments("/v1"))
             return next(http);
-        return (Open(path[1..]) ?? (Path.HasExtension(path) ? null : Open(Index))) is { } file ? SendAsync(http, path, file) : next(http);
+        if (path != $"/{Index}" && Open(path[1..]) is { } file)
+            return SendAsync(http, path, file);
+
+        // The names of nodes and services may have dots, as those of files do.
+        var isPage = !Path.HasExtension(path) || $"{http.Request.Headers.Accept}".Contains("text/html", StringComparison.Ordinal);
+        return isPage && Open(Index) is { } index ? SendPageAsync(http, index) : next(http);
     }
 
     private static Stream? Open(string name) => typeof(WebUiFileServer).Assembly.GetManifestResourceStream($"{Prefix}{name}{Compressed}");
 
+    private static IHeaderDictionary Protected(HttpResponse response, string policy)
+    {
+        response.Headers.ContentSecurityPolicy = policy;
+        response.Headers.XContentTypeOptions = "nosniff";
+        response.Headers["Referrer-Policy"] = "no-referrer";
+        return response.Headers;
+    }
+
+    private static async Task SendPageAsync(HttpContext http, Stream index)
+    {
+        using var reader = new StreamReader(new BrotliStream(index, CompressionMode.Decompress));
+        var nonce = RandomNumberGenerator.GetHexString(32);
+        Protected(http.Response, $"{Policy}; style-src 'self' 'nonce-{nonce}'").CacheControl = "no-cache";
+        http.Response.ContentType = "text/html; charset=utf-8";
+        await http.Response.WriteAsync((await reader.ReadToEndAsync(http.RequestAborted)).Replace(NonceMark, nonce, StringComparison.Ordinal), http.RequestAborted);
+    }
+
     private static async Task SendAsync(HttpContext http, string path, Stream file)
     {
         await using var opened = file;
-        var headers = http.Response.Headers;
-        headers.ContentSecurityPolicy = Policy;
-        headers.XContentTypeOptions = "nosniff";
-        headers["Referrer-Policy"] = "no-referrer";
+        var headers = Protected(http.Response, Policy);
         headers.ETag = Tag;
 
         // Names like dotnet.native.rw4kynp763.wasm change with the content.
@@ -55,7 +75,7 @@ internal static class WebUiFileServer
             return;
         }
 
-        http.Response.ContentType = Types.GetValueOrDefault(Path.HasExtension(path) ? Path.GetExtension(path) : ".html", "application/octet-stream");
+        http.Response.ContentType = Types.GetValueOrDefault(Path.GetExtension(path), "application/octet-stream");
         headers.Vary = "Accept-Encoding";
         if (http.Request.Headers.AcceptEncoding.ToString().Contains("br", StringComparison.Ordinal))
         {

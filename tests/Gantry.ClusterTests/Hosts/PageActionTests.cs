@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Gantry.ClusterTests.Testing;
 using Microsoft.Playwright;
 
@@ -93,6 +95,12 @@ public sealed class PageActionTests
         await Page.GetByLabel("Password").FillAsync(Password);
         await Button("Create").ClickAsync();
         await Cell("deployer").WaitForAsync();
+        await Button("Change ben").ClickAsync();
+        await Page.GetByLabel("Roles").FillAsync("deployer:shop");
+        await Page.GetByLabel("Allow rules").FillAsync("cap_add=NET_ADMIN");
+        await _browser.KeepPictureAsync("change-user");
+        await Button("Save").ClickAsync();
+        await Cell("deployer:shop may deploy cap_add=NET_ADMIN").WaitForAsync();
         await Button("Remove ben").ClickAsync();
         await ConfirmAsync("Remove");
         await GoneAsync(Cell("ben"));
@@ -139,6 +147,7 @@ public sealed class PageActionTests
         await _browser.OpenAsync("jobs?job=shop_report");
         await Button("Run now: shop_report").ClickAsync();
         await Button("Cancel").ClickAsync();
+        await ConfirmAsync("Cancel the run");
         await Page.GetByText("Cancelled by ana").First.WaitForAsync();
         await Button("suspend shop_report").ClickAsync();
         await Cell("suspended").WaitForAsync();
@@ -186,6 +195,21 @@ public sealed class PageActionTests
         await Button("pause shop.example.com/").ClickAsync();
         await Button("resume shop.example.com/").ClickAsync();
         await Cell("active").WaitForAsync();
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var (request, names) = (new CertificateRequest("CN=shop.example.com", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
+        names.AddDnsName("shop.example.com");
+        request.CertificateExtensions.Add(names.Build());
+        using var certificate = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(30));
+        await Button("Store a certificate").ClickAsync();
+        await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("bought");
+        await Page.GetByLabel("Certificate and intermediates").FillAsync(certificate.ExportCertificatePem());
+        await Page.GetByLabel("Private key").FillAsync(key.ExportPkcs8PrivateKeyPem());
+        await _browser.KeepPictureAsync("store-certificate");
+        await Button("Save").ClickAsync();
+        await Cell("valid").WaitForAsync();
+        await Button("Remove bought").ClickAsync();
+        await ConfirmAsync("Remove");
+        await GoneAsync(Cell("valid"));
         await _browser.OpenAsync("networks");
         await Button("Check").ClickAsync();
         await Page.GetByText("lead where they should, on every node").WaitForAsync();
@@ -225,6 +249,13 @@ public sealed class PageActionTests
         await Button("Reset to what is deployed").ClickAsync();
         await Page.GetByText("Nothing: this is what runs already.").WaitForAsync();
         Assert.Equal(Shop, await file.InputValueAsync());
+        var saved = await Page.RunAndWaitForDownloadAsync(() => Button("Save as file").ClickAsync());
+        Assert.Equal(Shop, await File.ReadAllTextAsync(await saved.PathAsync(), Ct));
+        await file.FillAsync(Shop.Replace("0 3 * * *", "0 4 * * *", StringComparison.Ordinal));
+        await Button("Deploy 1 change").ClickAsync();
+        await Button("Roll back to revision 3").ClickAsync();
+        await _browser.OpenAsync("stacks/shop?tab=history");
+        await Revision(5).GetByText("current").WaitForAsync();
         await _browser.OpenAsync("deploy");
         await Button("Job by schedule").ClickAsync();
         await Page.Locator(".code-line").Filter(new() { HasText = "schedule:" }).WaitForAsync();
@@ -261,6 +292,9 @@ public sealed class PageActionTests
         await Cell("3 MB").WaitForAsync();
 
         await _browser.OpenAsync("stacks/shop");
+        await Button("One replica of web less").ClickAsync();
+        await Dialog.GetByText("Stop the last replica of shop_web?").WaitForAsync();
+        await ConfirmAsync("Cancel");
         await Button("Stop").ClickAsync();
         await ConfirmAsync("Stop");
         await State("stopped").WaitForAsync();

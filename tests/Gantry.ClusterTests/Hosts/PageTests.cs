@@ -65,11 +65,13 @@ public sealed class PageTests
         await page.GetByLabel("Compose file").FillAsync(Shop.Replace("ports:", "prots:", StringComparison.Ordinal));
         await page.GetByText("Did you mean `ports`?").WaitForAsync();
         await page.Locator(".code-numbers .code-bad").WaitForAsync();
+        await page.Locator(".yaml_key").GetByText("prots", new() { Exact = true }).WaitForAsync();
         await browser.KeepPictureAsync("mistake");
         Assert.True(await Button("Deploy").IsDisabledAsync());
         await page.GetByLabel("Compose file").FillAsync(Shop);
         await Button("Deploy 4 changes").ClickAsync();
         await Heading("shop revision 1").WaitForAsync();
+        await page.Locator(".steps").First.WaitForAsync();
         await State("succeeded").WaitForAsync();
 
         // A version that cannot work is rolled back, and the page says why.
@@ -87,20 +89,36 @@ public sealed class PageTests
         await Button("Deploy 1 change").ClickAsync();
         await State("failed").First.WaitForAsync();
         await page.GetByText("DB_URL is not set").First.WaitForAsync();
-        await browser.KeepPictureAsync("rolled-back");
+        problems.AddRange(await browser.InspectAsync("rolled-back"));
         await browser.OpenAsync("");
-        await page.GetByRole(AriaRole.Link, new() { Name = "deployment of shop" }).WaitForAsync();
+        var trouble = page.Locator(".problems li").Filter(new() { HasText = "deployment of shop" });
+        await trouble.GetByText("Exited with code 3").WaitForAsync();
+        await trouble.GetByRole(AriaRole.Link, new() { Name = "Show" }).WaitForAsync();
+        foreach (var chart in (string[])["CPU", "Memory", "Network traffic", "Disk reads and writes"])
+            await page.GetByRole(AriaRole.Img, new() { Name = $"{chart} over the last hour" }).WaitForAsync();
 
         // Every page says that something is wrong.
         await browser.OpenAsync("services/shop_web");
         await page.GetByRole(AriaRole.Img, new() { Name = "1 need attention" }).WaitForAsync();
         await Button("One replica of web more").ClickAsync();
+        await page.Locator(".toast-command").GetByText("gantry service scale shop_web=4").WaitForAsync();
         await page.GetByText("4 / 4").WaitForAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "logs", Exact = true }).ClickAsync();
-        await page.GetByText("WARN slow query").First.WaitForAsync();
+        foreach (var replica in (string[])["web.1", "web.4"])
+            await page.Locator(".log-warn").Filter(new() { HasText = $"{replica}WARN slow query" }).First.WaitForAsync();
+
+        await browser.OpenAsync("map");
+        await page.Locator(".map-task").Filter(new() { HasText = "shop_cache.1" }).HoverAsync();
+        await page.Locator(".map-task.same").Filter(new() { HasText = "shop_cache.2" }).WaitForAsync();
 
         // Found by name, and typed into.
         await page.Keyboard.PressAsync("Control+k");
+        await page.GetByRole(AriaRole.Combobox).FillAsync("api");
+        await page.GetByRole(AriaRole.Option, new() { Name = "api_key" }).WaitForAsync();
+        await page.GetByRole(AriaRole.Combobox).FillAsync("shop_d");
+        await page.GetByRole(AriaRole.Option, new() { Name = "shop_data" }).WaitForAsync();
+        await page.GetByRole(AriaRole.Option, new() { Name = "shop_default" }).WaitForAsync();
+        problems.AddRange(await browser.InspectAsync("busy-search"));
         await page.GetByRole(AriaRole.Combobox).FillAsync("terminal web.1");
         await page.GetByRole(AriaRole.Option, new() { Name = "Terminal in shop_web.1" }).WaitForAsync();
         await page.Keyboard.PressAsync("Enter");
@@ -113,6 +131,9 @@ public sealed class PageTests
         await page.SetViewportSizeAsync(400, window.Height);
         await page.Locator(".xterm-rows").GetByText("48", new() { Exact = true }).WaitForAsync();
         await page.SetViewportSizeAsync(window.Width, window.Height);
+        var task = new Uri(page.Url).AbsolutePath[1..];
+        await browser.OpenAsync(task);
+        problems.AddRange(await browser.InspectAsync("busy-task"));
 
         await browser.OpenAsync("secrets");
         await Button("Change api_key").ClickAsync();
@@ -122,14 +143,18 @@ public sealed class PageTests
 
         await browser.OpenAsync("nodes/m2");
         await Button("Drain").ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).WaitForAsync();
+        problems.AddRange(await browser.InspectAsync("busy-dialog"));
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Drain" }).ClickAsync();
+        await Heading("still to leave").WaitForAsync();
         await State("drained").WaitForAsync();
 
         await browser.OpenAsync("stacks/shop");
         foreach (var name in (string[])["shop_default", "shop_data"])
-            await page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).WaitForAsync();
+            await page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).ScrollIntoViewIfNeededAsync();
+        await browser.KeepPictureAsync("busy-stack-end");
 
-        await InspectPagesAsync("busy", [.. Lists, "stacks/shop", "stacks/shop?tab=history", "services/shop_web", "services/shop_web?tab=logs", "services/shop_web?tab=settings", "deploy/shop", "nodes/m1", "jobs?job=shop_report", "secrets?name=api_key"]);
+        await InspectPagesAsync("busy", [.. Lists, "stacks/shop", "stacks/shop?tab=logs", "stacks/shop?tab=history", "stacks/shop?tab=deployments", "stacks/shop?tab=events", "nowhere", "services/shop_web", "services/shop_web?tab=logs", "services/shop_web?tab=settings", "deploy/shop", "nodes/m1", "jobs?job=shop_report", "secrets?name=api_key"]);
 
         await Button("Log out").ClickAsync();
         await Heading("Log in to Gantry").WaitForAsync();

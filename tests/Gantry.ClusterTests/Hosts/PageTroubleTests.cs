@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>The web UI where something is in its way: text that looks like code, a second editor, a server that is replaced.</summary>
+/// <summary>The web UI where something is in its way: text that looks like code, a second editor, a server that is replaced, a wrong clock, a flood of logs.</summary>
 public sealed class PageTroubleTests
 {
     private const string Markup = "<img src=nothing onerror=document.title='ran'>";
@@ -44,6 +44,10 @@ public sealed class PageTroubleTests
         await page.GetByText(Markup, new() { Exact = true }).WaitForAsync();
         Assert.NotEqual("ran", await page.TitleAsync());
 
+        // Nor would markup have styles, if it ever got into the page.
+        Assert.Equal("static", await page.EvaluateAsync<string>("() => { document.body.insertAdjacentHTML('beforeend', '<i style=position:fixed></i><style>i { position: fixed }</style>'); return getComputedStyle(document.querySelector('body > i')).position; }"));
+        browser.Errors.RemoveAll(error => error.Contains("style-src", StringComparison.Ordinal));
+
         // From one service to another: nothing of the first one stays.
         await browser.OpenAsync("services/shop_web");
         await page.GetByRole(AriaRole.Link, new() { Name = "shop_web.1" }).WaitForAsync();
@@ -80,5 +84,38 @@ public sealed class PageTroubleTests
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+    }
+
+    [Fact]
+    public async Task A_wrong_clock_changes_no_age_and_ten_thousand_lines_a_second_do_not_freeze_the_page()
+    {
+        const string Flood = """
+            services:
+              loud: {image: busybox:1.36, init: true, command: [sh, -ec, "until [ -e /go ]; do sleep 0.1; done; for i in $$(seq 100); do yes 'GET /products 200' | head -n 1000 & sleep 0.1; done; wait; echo the end; exec sleep 100000"]}
+              quiet: {image: busybox:1.36, init: true, command: [sh, -ec, "echo ready for orders; exec sleep 100000"]}
+            """;
+        await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
+        await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);
+        var page = browser.Page;
+
+        // Not Playwright's clock, which also replaces the timers that are measured below.
+        await page.AddInitScriptAsync("const now = Date.now; Date.now = () => now() + 3 * 24 * 3600 * 1000;");
+        await browser.VisitAsync(cluster.Server, Ct);
+        await browser.CreateUserAsync();
+        await cluster.Server.DeployAndWaitAsync("shop", Flood, Ct);
+        await browser.OpenAsync("stacks/shop?tab=logs");
+        await page.Locator(".log-line").GetByText("ready for orders").WaitForAsync();
+        Assert.Matches("^(just now|[0-9]+ (s|min) ago)$", await page.Locator("p.muted time").InnerTextAsync());
+
+        await page.EvaluateAsync("() => { let last = performance.now(); window.longestPause = 0; setInterval(() => { const now = performance.now(); longestPause = Math.max(longestPause, now - last); last = now; }, 10); }");
+        (await new GantryCommand(cluster.Server.Folder).RunAsync(Ct, "--host", $"unix://{cluster.Server.SocketPath}", "exec", "shop_loud", "touch", "/go")).Expect(0);
+        await page.GetByText("100,002 lines").WaitForAsync();
+
+        // Beside other tests on two cores; alone it is a tenth of that.
+        Assert.InRange(await page.EvaluateAsync<double>("longestPause"), 0, 2000);
+        await page.Locator("p.muted time").GetByText(" ago").WaitForAsync();
+        await page.GetByLabel("Search in these lines").FillAsync("the end");
+        await page.Locator(".log-line").GetByText("the end").WaitForAsync();
+        Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
     }
 }

@@ -25,7 +25,7 @@ internal sealed class PageBrowser : IAsyncDisposable
             const isDark = getComputedStyle(document.documentElement).getPropertyValue('--mud-native-html-color-scheme').trim() === 'dark';
             return isDark === matchMedia('(prefers-color-scheme: dark)').matches
                 && !document.querySelector('[aria-busy=true]')
-                && document.getAnimations().every(a => a.effect.getComputedTiming().iterations === Infinity);
+                && document.getAnimations().every(a => a.playState === 'finished' || a.effect.getComputedTiming().iterations === Infinity);
         }
         """;
 
@@ -48,12 +48,17 @@ internal sealed class PageBrowser : IAsyncDisposable
         (_playwright, _browser, Page, _folder) = (playwright, browser, page, folder);
         page.SetDefaultTimeout(Patience);
         page.PageError += (_, error) => _errors.Add(error);
+        page.Console += (_, message) =>
+        {
+            if (message.Text.Contains("Content Security Policy", StringComparison.Ordinal))
+                _errors.Add($"{page.Url}: {message.Text} {message.Location}");
+        };
     }
 
     public IPage Page { get; }
 
     /// <summary>What went wrong in the page itself.</summary>
-    public IReadOnlyList<string> Errors => _errors;
+    public List<string> Errors => _errors;
 
     /// <summary>The commands that the pages offered as doing the same.</summary>
     public HashSet<string> Commands { get; } = [];
@@ -169,8 +174,8 @@ internal sealed class PageBrowser : IAsyncDisposable
             throw new TimeoutException($"{name} is not at rest: {await Page.EvaluateAsync<string>(Unrest)}", never);
         }
 
-
         // Without the messages of earlier steps, which would cover a part of the page.
-        await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png"), Style = ".mud-snackbar { display: none; }" });
+        await Page.EvaluateAsync("() => document.querySelectorAll('.mud-snackbar').forEach(message => message.style.display = 'none')");
+        await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png") });
     }
 }
