@@ -16,7 +16,7 @@ test_engines() {
     make_root "$state/engines/${engine%-containerd}" "${engine%-containerd}" "${run_packages[@]%%=*}" docker-cli docker-buildx docker-registry procps
     passed=0 failed=0 skipped=0
     test_on "$engine" Gantry.DockerTests
-    test_on "$engine" Gantry.ClusterTests --filter-class '*ThreeMachinesTests' '*MeshTests' '*Ipv6Tests' '*FirewallReloadTests' '*MovingTasksTests' '*BuildTests' '*ImageTransferTests'
+    test_on "$engine" Gantry.ClusterTests --filter-class '*ThreeMachinesTests' '*MeshTests' '*ThreeNodesTourTests' '*Ipv6Tests' '*FirewallReloadTests' '*MovingTasksTests' '*BuildTests' '*ImageTransferTests'
     summary+=("$engine: Docker Engine $(cat "$results/$engine.version"): $passed passed, $failed failed, $skipped skipped")
     failures=$((failures + failed))
   done

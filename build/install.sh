@@ -26,6 +26,7 @@ test_packages=(
   dnsperf
   dnsmasq-base=dnsmasq    # reads the exported hosts file
   pebble                  # certificates by ACME
+  curl                    # HTTPS from other networks
   caddy                   # reads the exported routes
   chromium                # the web UI
   wrk                     # HTTP load

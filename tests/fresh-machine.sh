@@ -69,6 +69,7 @@ while IFS= read -r line; do settings+=("$line"); done < <(env | grep -iE '^(http
   ./dev up | tee /tmp/up.log
   url="$(tail -n 2 /tmp/up.log | head -n 1)"
   busybox wget -q -O - "$url"
+  tail -n 1 /tmp/up.log | grep -E "^https://[^/]+:4001/"
 
   # Whoever repeats `up` interrupts nothing.
   running() {

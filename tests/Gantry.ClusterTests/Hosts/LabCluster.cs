@@ -28,12 +28,13 @@ internal sealed class LabCluster : IAsyncDisposable
     public IReadOnlyList<WorkerProcess> Workers => _workers;
 
     /// <param name="spares">Machines with an engine that are no nodes, after the others.</param>
-    public static async Task<LabCluster> StartAsync(int workers, CancellationToken ct, int spares = 0)
+    /// <param name="variables">The environment of the server.</param>
+    public static async Task<LabCluster> StartAsync(int workers, CancellationToken ct, int spares = 0, IReadOnlyDictionary<string, string>? variables = null)
     {
         var cluster = new LabCluster(await Lab.StartAsync(workers + 1 + spares, ct), workers + 1);
         try
         {
-            await cluster.StartServerAsync(ct);
+            await cluster.StartServerAsync(variables ?? new Dictionary<string, string>(), ct);
             if (workers > 0)
                 await cluster.JoinAsync(ct);
             await cluster.UntilReadyAsync(JoinedWithin, ct);
@@ -117,7 +118,7 @@ internal sealed class LabCluster : IAsyncDisposable
         _home.Delete(recursive: true);
     }
 
-    private async Task StartServerAsync(CancellationToken ct)
+    private async Task StartServerAsync(IReadOnlyDictionary<string, string> variables, CancellationToken ct)
     {
         var machine = ServerMachine;
         _server = await ServerProcess.StartAsync(
@@ -129,6 +130,7 @@ internal sealed class LabCluster : IAsyncDisposable
                 Name = machine.Name,
                 EngineGoesToo = true,
                 HasWebUi = true,
+                Variables = variables,
             },
             ct);
     }

@@ -50,6 +50,7 @@ public sealed class MovingTasksTests
 
         var moved = Path.Combine(Path.GetTempPath(), stack);
         var clients = Clients(machines[2], stack, $"[ -e {moved} ]", "[ -e /moved ]");
+        var load = await LoadAsync(machines[2], stack, moved);
         await GantryAsync("service", "restart", $"{stack}_web");
         await GantryAsync("node", "drain", machines[1].Name);
         await GantryAsync("node", "uncordon", machines[1].Name);
@@ -57,6 +58,12 @@ public sealed class MovingTasksTests
         await File.WriteAllTextAsync(moved, "", Ct);
         await machines[2].Engine.DockerAsync(Ct, "exec", ClientOn(machines[2], stack), "touch", "/moved");
         Assert.Equal(["", "", ""], await Task.WhenAll(clients));
+        var reports = await Task.WhenAll(load);
+        Assert.All(reports, report => Assert.DoesNotMatch("Socket errors|Non-2xx", report));
+        var rate = reports.Sum(report => double.Parse(report.Split("Requests/sec:")[1].Split('\n')[0], CultureInfo.InvariantCulture));
+
+        // Beside other tests, two cores do not answer as many.
+        Assert.InRange(rate, LongRun.IsAsked ? 500 : 50, 1000);
         File.Delete(moved);
 
         for (var time = 0; time < Partitions.Times; time++)
@@ -69,8 +76,12 @@ public sealed class MovingTasksTests
         HostProcesses.Signal(HostProcesses.Kill, [process]);
         var since = Uptime();
         var enough = $"[ $(cut -d. -f1 /proc/uptime) -ge {since + AskedAfterwards:0} ]";
-        var lost = string.Join('\n', await Task.WhenAll(Clients(machines[2], stack, enough, enough)));
+        var losses = await Task.WhenAll(Clients(machines[2], stack, enough, enough));
+        var lost = string.Join('\n', losses);
         host.Thaw();
+
+        // The ingress tries another task.
+        Assert.Equal("", losses[1]);
         Assert.DoesNotContain(lost.Split('\n', StringSplitOptions.RemoveEmptyEntries), l => double.Parse(l.Split(' ')[0], CultureInfo.InvariantCulture) > since + Noticed);
 
         async Task GantryAsync(params string[] args) =>
@@ -89,6 +100,22 @@ public sealed class MovingTasksTests
         var enough = $"[ $(cut -d. -f1 /proc/uptime) -ge {since + Healed + AskedAfterwards:0} ]";
         var lost = await Task.WhenAll(machines.Skip(1).SelectMany(machine => Clients(machine, stack, enough, enough)));
         Assert.True(lost.All(l => l.Length == 0), await cluster.StoryAsync($"Healed at {since}: {string.Join('\n', lost)}"));
+    }
+
+    /// <summary>Some 200 requests a second each by published port, through the ingress, and by virtual address, until a file exists.</summary>
+    /// <returns>The reports of wrk.</returns>
+    private static async Task<List<Task<string>>> LoadAsync(LabMachine machine, string stack, string until)
+    {
+        var client = ClientOn(machine, stack);
+        var address = (await machine.Engine.DockerAsync(Ct, "exec", client, "nslookup", "-type=a", "web")).Split(' ')[^1].Trim();
+        string[] inside = ["nsenter", "-n", "-t", await machine.Engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client)];
+        return [Run([], $"{machine.Address}:8080"), Run([], machine.Address), Run(inside, $"{address}:8080")];
+
+        Task<string> Run(string[] enter, string target) => machine.Network.RunAsync(Ct, [.. enter, "sh", "-c", $"""
+            script=$(mktemp); echo 'function delay() return 40 end' >$script
+            wrk -t 1 -c 11 -d 20m --timeout 10s -s $script -H 'Host: moving.test' http://{target}/ & load=$!
+            until [ -e {until} ]; do sleep 0.2; done; kill -INT $load; wait $load; rm $script
+            """]);
     }
 
     /// <param name="isOver">A shell condition.</param>

@@ -24,7 +24,7 @@ public sealed class AcmeTests(LocalEngine engine) : IDisposable
     {
         var place = new ServerPlace(engine.Engine, engine.Address.SocketPath)
         {
-            Variables = new Dictionary<string, string> { ["GANTRY_ACME_DIRECTORY"] = _acme.Address, ["GANTRY_ACME_CA"] = _acme.CertificateFile, ["GANTRY_ACME_EMAIL"] = "ann@example.com" },
+            Variables = _acme.Variables,
         };
         await using var server = await ServerProcess.StartAsync(place, Ct);
         await server.UntilItsNodeIsReadyAsync(Ct);

@@ -62,6 +62,12 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
         Assert.Equal(4, (await AskAsync([.. inside, "kdig", $"@{gateway}", "SRV", "db"])).Count);
         Assert.Equal(["REFUSED"], await AskAsync(["kdig", $"@{gateway}", "web"]));
 
+        // Each of these was answered above: all but the name that does not exist without an error.
+        var asked = Path.Combine(_server.Folder, "questions");
+        await File.WriteAllLinesAsync(asked, [.. questions.Select(q => q is ["-x", var ip] ? $"{string.Join('.', Enumerable.Reverse(ip.Split('.')))}.in-addr.arpa PTR" : $"{q[1]} {q[0]}"), "db SRV"], Ct);
+        Assert.Matches($@"Response codes: +NOERROR {questions.Length} \(.*\), NXDOMAIN 1 \([^,]*\n", await HostTool.RunAsync(Ct, [.. inside, "dnsperf", "-s", gateway, "-d", asked, "-n", "1"]));
+        Assert.Contains("gantry.internal", (await RunAsync("network", "export", "corefile")).Expect(0).Output, StringComparison.Ordinal);
+
         var zone = Path.Combine(_server.Folder, "zone");
         await File.WriteAllTextAsync(zone, (await RunAsync("network", "export", "zone")).Expect(0).Output, Ct);
         await HostTool.RunAsync(Ct, "kzonecheck", "-o", "gantry.internal", zone);
@@ -69,13 +75,15 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
         (await RunAsync("stack", "rm", stack, "--yes")).Expect(0);
     }
 
-    /// <returns>The status, then the answers in alphabetical order, without their times to live.</returns>
+    /// <returns>The status, then the answers in alphabetical order, without their times to live, which are at most 5 s.</returns>
     private static async Task<IReadOnlyList<string>> AskAsync(string[] command)
     {
         var text = await HostTool.RunAsync(Ct, [.. command, "+noauthority", "+noadditional"]);
         var lines = text.Split('\n');
         var status = lines.First(l => l.Contains("status: ", StringComparison.Ordinal)).Split("status: ")[1].Split([',', ';'])[0];
-        return [status, .. lines.Where(l => l.Length > 0 && l[0] != ';').Select(l => l.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)).Select(f => string.Join(' ', [f[0], .. f[3..]])).Order(StringComparer.Ordinal)];
+        var records = lines.Where(l => l.Length > 0 && l[0] != ';').Select(l => l.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)).ToList();
+        Assert.All(records, record => Assert.Matches("^[0-5]$", record[1]));
+        return [status, .. records.Select(f => string.Join(' ', [f[0], .. f[3..]])).Order(StringComparer.Ordinal)];
     }
 
     private Task<CommandOutcome> RunAsync(params string[] arguments) =>

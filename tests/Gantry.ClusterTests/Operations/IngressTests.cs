@@ -1,6 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Quic;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Ingress;
@@ -66,14 +69,93 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task It_may_hold_as_many_connections_as_the_machine_permits()
+    public async Task Ten_thousand_idle_and_slow_clients_keep_nobody_out()
     {
         (await DeployAsync("v1")).Expect(0);
         await UntilAnsweredAsync("v1");
-
         var limit = (await File.ReadAllLinesAsync($"/proc/{ProcessOf(await FolderAsync())}/limits", Ct)).First(l => l.StartsWith("Max open files", StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
-
         Assert.Equal(limit[4], limit[3]);
+        var idle = Enumerable.Range(0, 10_000).Select(_ => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)).ToList();
+        try
+        {
+            foreach (var (index, client) in idle.Index())
+            {
+                await client.ConnectAsync(IPAddress.Loopback, shared.Process.Ingress.Port, Ct);
+                if (index % 10 == 0)
+                    await client.SendAsync("GET / HTTP/1.1\r\nHo"u8.ToArray(), Ct);
+            }
+
+            Assert.Equal("v1", await GetAsync("/"));
+            Assert.DoesNotContain(idle, client => client.Poll(0, SelectMode.SelectRead));
+        }
+        finally
+        {
+            idle.ForEach(client => client.Dispose());
+        }
+    }
+
+    [Fact]
+    public async Task Neither_a_restart_of_the_worker_nor_a_new_ingress_process_cuts_an_answer()
+    {
+        (await DeployAsync("v1")).Expect(0);
+        await UntilAnsweredAsync("v1");
+        var folder = await FolderAsync();
+        var old = ProcessOf(folder);
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(shared.Process.Ingress, "/cgi-bin/held")) { Headers = { Host = $"{_stack}.test" } };
+        using var held = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
+
+        await shared.Process.TerminateAsync(Ct);
+        await shared.Process.StartAgainAsync(Ct);
+
+        // As the worker does after an upgrade.
+        await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
+        await shared.Process.UntilAsync(_ => Task.FromResult(ProcessOf(folder) != old), Eventually.Patience, "another process answers", Ct);
+        Assert.Equal("v1", await GetAsync("/"));
+        foreach (var container in await shared.Process.Cluster.RunningAsync(_stack, Ct))
+            await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "touch", "/go");
+
+        Assert.Equal("begun\nended\n", await held.Content.ReadAsStringAsync(Ct));
+    }
+
+    [Fact]
+    public async Task Commands_show_pause_and_check_the_routes_and_requests_are_logged_and_counted()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var (request, names) = (new CertificateRequest($"CN={_stack}.test", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
+        names.AddDnsName($"{_stack}.test");
+        request.CertificateExtensions.Add(names.Build());
+        using var bought = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(30));
+        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "cert.pem"), bought.ExportCertificatePem(), Ct);
+        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "key.pem"), key.ExportPkcs8PrivateKeyPem(), Ct);
+        (await RunAsync("certificate", "create", _stack, "--cert", "cert.pem", "--key", "key.pem")).Expect(0);
+        (await DeployAsync("v1", $"tls: {_stack}, plain_http: serve, health: {{path: /}}, ")).Expect(0);
+        await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", bought.ExportCertificatePem(), Ct) == "v1", Eventually.Patience, "HTTPS answers", Ct);
+
+        Assert.Equal(1, (await HostTool.TryRunAsync(Ct, "grep", "-rlaF", key.ExportPkcs8PrivateKeyPem().Split('\n')[2], shared.Process.DataDirectory)).ExitCode);
+        Assert.Contains("here", (await RunAsync("ingress", "ls")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains($"{_stack}.test", (await RunAsync("ingress", "routes")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains($"{_stack}.test", (await RunAsync("ingress", "certs")).Expect(0).Output, StringComparison.Ordinal);
+        (await RunAsync("certificate", "rm", _stack)).Expect(1);
+        (await RunAsync("network", "check", $"{_stack}_web")).Expect(0);
+
+        (await RunAsync("ingress", "pause", $"{_stack}_web")).Expect(0);
+        var config = (await FolderAsync()).Config;
+        await shared.Process.UntilAsync(async ct => (await File.ReadAllTextAsync(config, ct)).Contains("\"isPaused\":true", StringComparison.Ordinal), Eventually.Patience, "the ingress is paused", Ct);
+        var waiting = GetAsync("/?waited");
+        Assert.Contains("paused", (await RunAsync("ingress", "routes")).Expect(0).Output, StringComparison.OrdinalIgnoreCase);
+        Assert.False(waiting.IsCompleted);
+        (await RunAsync("ingress", "resume", $"{_stack}_web")).Expect(0);
+        Assert.Equal("v1", await waiting);
+
+        var log = Path.Combine(shared.Process.DataDirectory, "ingress-access.log");
+        await shared.Process.UntilAsync(async ct => File.Exists(log) && (await File.ReadAllTextAsync(log, ct)).Contains($"{_stack}_web", StringComparison.Ordinal), Eventually.Patience, "the requests are logged", Ct);
+        await shared.Process.UntilAsync(
+            async ct => (await _http.GetStringAsync(new Uri(shared.Process.Telemetry, "/metrics"), ct)).Split('\n').Any(l => l.StartsWith("gantry_ingress_requests_total", StringComparison.Ordinal) && l.Contains(_stack, StringComparison.Ordinal)),
+            Eventually.Patience,
+            "the requests are counted",
+            Ct);
+        (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
+        (await RunAsync("certificate", "rm", _stack)).Expect(0);
     }
 
     [Fact]
@@ -218,6 +300,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
                   - |
                     mkdir -p /www/cgi-bin; echo {{version}} > /www/index.html
                     printf '#!/bin/sh\necho; sleep 3; echo slow {{version}}\n' > /www/cgi-bin/slow; chmod +x /www/cgi-bin/slow
+                    printf '#!/bin/sh\necho; echo begun; until [ -e /go ]; do sleep 0.1; done; echo ended\n' > /www/cgi-bin/held; chmod +x /www/cgi-bin/held
                     exec httpd -f -p 8080 -h /www
                 stop_signal: SIGKILL
                 healthcheck: {test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:8080/"], interval: 1s, timeout: 30s}

@@ -78,15 +78,6 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     }
 
     [Fact]
-    public async Task A_page_finds_the_agent_by_its_name()
-    {
-        (await DeployAsync("three-nodes")).Expect(0);
-
-        Assert.Contains("asked agent ", (await RunAsync([], "exec", $"{_stack}_web.1", "--", "wget", "-qO-", "http://web:8080/cgi-bin/ask")).Expect(0).Output, StringComparison.Ordinal);
-        (await RunAsync([], "network", "check")).Expect(0);
-    }
-
-    [Fact]
     public async Task A_website_has_https_and_leads_a_part_of_its_paths_to_another_service()
     {
         (await DeployAsync("ingress-tls", ("HOST", "shop.test"))).Expect(0);

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Testing;
 
@@ -32,10 +32,18 @@ internal sealed class AcmeServer : IDisposable
     /// <summary>What clients must trust to reach the server.</summary>
     public string CertificateFile => Path.Combine(_folder.FullName, "cert.pem");
 
+    /// <summary>The environment of a server that obtains its certificates here.</summary>
+    public IReadOnlyDictionary<string, string> Variables =>
+        new Dictionary<string, string> { ["GANTRY_ACME_DIRECTORY"] = Address, ["GANTRY_ACME_CA"] = CertificateFile, ["GANTRY_ACME_EMAIL"] = "ann@example.com" };
+
+    /// <summary>What stands before a command that runs in its network; set it before the start.</summary>
+    public IReadOnlyList<string> Enter { get; set; } = [];
+
     /// <summary>Tells it where to expect hosts to answer, and returns when it listens: who finds nobody tries again after a minute.</summary>
     /// <param name="httpPort">1: nobody answers there.</param>
     /// <param name="tlsPort">As <paramref name="httpPort"/>.</param>
-    public async Task StartAsync(int httpPort, int tlsPort, CancellationToken ct)
+    /// <param name="address">To which every name leads.</param>
+    public async Task StartAsync(int httpPort, int tlsPort, CancellationToken ct, string address = "127.0.0.1")
     {
         var config = new JsonObject
         {
@@ -51,10 +59,18 @@ internal sealed class AcmeServer : IDisposable
         };
         var file = Path.Combine(_folder.FullName, "config.json");
         await File.WriteAllTextAsync(file, config.ToJsonString(), ct);
-        Run("pebble-challtestsrv", "-defaultIPv6", "", "-dns01", $"127.0.0.1:{_ports[2]}", "-http01", "", "-https01", "", "-tlsalpn01", "", "-management", $"127.0.0.1:{_ports[3]}");
+        Run("pebble-challtestsrv", "-defaultIPv4", address, "-defaultIPv6", "", "-dns01", $"127.0.0.1:{_ports[2]}", "-http01", "", "-https01", "", "-tlsalpn01", "", "-management", $"127.0.0.1:{_ports[3]}");
         Run("pebble", "-config", file, "-dnsserver", $"127.0.0.1:{_ports[2]}");
         foreach (var port in new[] { _ports[0], _ports[2] })
             await Eventually.HoldsAsync(token => ListensAsync(port, token), Eventually.Patience, () => Task.FromResult($"something listens on port {port}"), ct);
+    }
+
+    /// <returns>A file with the root of the certificates that it issues, which is new at each start.</returns>
+    public async Task<string> SaveRootAsync(CancellationToken ct)
+    {
+        var file = Path.Combine(_folder.FullName, "root.pem");
+        await HostTool.RunAsync(ct, [.. Enter, "curl", "-fsS", "--noproxy", "*", "--cacert", CertificateFile, "-o", file, $"https://127.0.0.1:{_ports[1]}/roots/0"]);
+        return file;
     }
 
     public void Dispose()
@@ -69,24 +85,14 @@ internal sealed class AcmeServer : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    private static async Task<bool> ListensAsync(int port, CancellationToken ct)
-    {
-        using var caller = new TcpClient();
-        try
-        {
-            await caller.ConnectAsync(IPAddress.Loopback, port, ct);
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-    }
+    private async Task<bool> ListensAsync(int port, CancellationToken ct) => (await HostTool.RunAsync(ct, [.. Enter, "ss", "-Hltn", $"sport = :{port}"])).Length > 0;
 
     private void Run(string program, params string[] arguments)
     {
+        string[] command = [.. Enter, program, .. arguments];
+
         // It rejects a part of all nonces, as servers may, and waits before it checks a host, by default up to 15 s.
-        var start = new ProcessStartInfo(program, arguments) { Environment = { ["PEBBLE_VA_NOSLEEP"] = "1" }, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(command[0], command[1..]) { Environment = { ["PEBBLE_VA_NOSLEEP"] = "1" }, RedirectStandardOutput = true, RedirectStandardError = true };
         var process = Process.Start(start) ?? throw new InvalidOperationException($"{program} was not started.");
         process.OutputDataReceived += (_, _) => { };
         process.ErrorDataReceived += (_, _) => { };

@@ -1,0 +1,121 @@
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
+
+namespace Gantry.ClusterTests.Hosts;
+
+/// <summary>What the README and the sample say of three machines, and a website on them. <c>./dev test-engines</c> runs it on newer engines, too.</summary>
+public sealed class ThreeNodesTourTests
+{
+    private const string Website = """
+        services:
+          web:
+            image: busybox:1.36
+            init: true
+            command: [sh, -c, "echo hello >/index.html; exec httpd -f -p 8080 -h /"]
+            deploy: {replicas: 2, placement: {constraints: [node.hostname != m3]}}
+            x-gantry: {ingress: {host: app.example.com, port: 8080, tls: auto}}
+          client:
+            image: busybox:1.36
+            init: true
+            command: sleep 100000
+            deploy: {placement: {constraints: [node.hostname == m3]}}
+        """;
+
+    private LabCluster _cluster = null!;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    private IReadOnlyList<LabMachine> Machines => _cluster.Lab.Machines;
+
+    [Fact]
+    public async Task The_tour_works_to_its_last_line_and_one_certificate_serves_on_every_node()
+    {
+        using var acme = new AcmeServer();
+        await using var cluster = _cluster = await LabCluster.StartAsync(workers: 2, Ct, variables: acme.Variables);
+
+        await FollowReadmeAsync();
+        await FollowSampleAsync();
+        await ServeWebsiteAsync(acme);
+    }
+
+    private async Task FollowReadmeAsync()
+    {
+        var readme = await File.ReadAllTextAsync(Path.Combine(Root(), "README.md"), Ct);
+        var commands = new Queue<string>(readme.Split("## Grow to three machines")[1].Split("## Images without a registry")[0].Split('\n')
+            .Select(line => line.TrimStart('$', ' ').Split(" #")[0].Trim().Replace("samples/", $"{Root()}/samples/", StringComparison.Ordinal).Replace("three", "m3", StringComparison.Ordinal))
+            .Where(line => line.StartsWith("gantry ", StringComparison.Ordinal) && !line.StartsWith("gantry worker", StringComparison.Ordinal)));
+
+        // The lab's workers have joined with such a command.
+        await NextAsync($"gantry worker --join https://{Machines[0].Address}:4000 --token gantry-join-");
+        await NextAsync(@"m1 +Ready[\s\S]*m2 +Ready[\s\S]*m3 +Ready");
+        await NextAsync("hello deployed in");
+        await NextAsync(@"hello_web\.\d +busybox:1.36 +m3 +Running");
+        await Machines[2].CutAsync(Ct);
+        await NextAsync("m3 +Down", isSoon: true);
+        await NextAsync(@"^(?=(?:[\s\S]*?m[12] +Running +Running){3})[\s\S]*m3 +Shutdown +Lost", isSoon: true);
+        await Machines[2].HealAsync(Ct);
+        await _cluster.UntilReadyAsync(Eventually.Patience, Ct);
+        await NextAsync("m1 +m3 ", isSoon: true);
+        await NextAsync("", isSoon: true);
+        Assert.Empty(commands);
+
+        async Task NextAsync(string expected, bool isSoon = false)
+        {
+            var (words, said) = (commands.Dequeue().Split(' ')[1..], "");
+            await Eventually.HoldsAsync(
+                async ct =>
+                {
+                    var outcome = await _cluster.GantryAsync(ct, words);
+                    said = outcome.Output + outcome.Errors;
+                    var holds = outcome.ExitCode == 0 && Regex.IsMatch(said, expected);
+                    Assert.True(holds || isSoon, $"gantry {string.Join(' ', words)}: {said}");
+                    return holds;
+                },
+                TimeSpan.FromMinutes(2),
+                () => _cluster.StoryAsync($"gantry {string.Join(' ', words)} says {expected}, not {said}"),
+                Ct);
+        }
+    }
+
+    private async Task FollowSampleAsync()
+    {
+        (await _cluster.GantryAsync(Ct, "deploy", "-f", Path.Combine(Root(), "samples", "three-nodes", "compose.yaml"), "sample")).Expect(0);
+
+        foreach (var machine in Machines)
+            Assert.Matches(@"^web \S+ asked agent \S+$", await _cluster.Lab.Switch.RunAsync(Ct, "curl", "-fsS", "--noproxy", "*", $"http://{machine.Address}:8083/cgi-bin/ask"));
+        (await _cluster.GantryAsync(Ct, "stack", "rm", "sample", "hello", "--yes")).Expect(0);
+    }
+
+    /// <summary>The ACME server asks a worker on which no task of the website runs.</summary>
+    private async Task ServeWebsiteAsync(AcmeServer acme)
+    {
+        acme.Enter = Machines[0].Network.Enter;
+        await acme.StartAsync(httpPort: 80, tlsPort: 443, Ct, Machines[2].Address);
+        var root = await acme.SaveRootAsync(Ct);
+
+        await _cluster.Server.DeployAndWaitAsync("site", Website, Ct);
+
+        var client = Machines[2].Engine.Running().Single(c => c.Name.StartsWith("site-client", StringComparison.Ordinal)).Id;
+        string[] inside = ["nsenter", "-n", "-t", await Machines[2].Engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client)];
+
+        // The server of a lab has its ingress on loopback, where only its own machine reaches it.
+        await UntilAnsweredAsync(Machines[0].Network.Enter, _cluster.Server.IngressTls.Authority);
+        foreach (var worker in Machines.Skip(1))
+            await UntilAnsweredAsync(inside, $"{worker.Address}:443");
+
+        Assert.Single((await _cluster.GantryAsync(Ct, "events")).Output.Split('\n'), l => l.Contains("certificate.issued", StringComparison.Ordinal) && l.Contains("auto:", StringComparison.Ordinal));
+        foreach (var name in (string[])["web", "web.site", "web.site.gantry.internal", "tasks.web", "1.web", "2.web"])
+            Assert.Equal("hello", await Machines[2].Engine.DockerAsync(Ct, "exec", client, "wget", "-q", "-O", "-", $"http://{name}:8080/"));
+        (await _cluster.GantryAsync(Ct, "network", "check")).Expect(0);
+
+        Task UntilAnsweredAsync(IReadOnlyList<string> from, string ingress) => Eventually.HoldsAsync(
+            async ct => (await HostTool.TryRunAsync(ct, [.. from, "curl", "-s", "-m", "5", "--noproxy", "*", "--cacert", root, "--connect-to", $"::{ingress}", "https://app.example.com/"])).Output.Trim() == "hello",
+            TimeSpan.FromSeconds(90),
+            () => _cluster.StoryAsync($"{ingress} answers over HTTPS"),
+            Ct);
+    }
+
+    private static string Root([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
+}
