@@ -42,9 +42,9 @@ internal static class NetworkAndVolumeDriftDetector
         var known = state.FindVolume(wanted.Name) is { Spec.External: false } ours ? ours : null;
         foreach (var node in state.Nodes)
         {
-            // Volumes of a removed stack keep their data, and are found again by name.
+            // Volumes of a removed stack keep their data, and are found again by name. No file says for which stack they were created.
             var made = node.MadeVolumes is { } seen
-                ? seen.FirstOrDefault(v => v.Name == wanted.Name)
+                ? seen.Where(v => v.Name == wanted.Name).Select(v => v with { Stack = null }).FirstOrDefault()
                 : known?.Nodes.Contains(node.Id) is true ? known.Spec : null;
 
             // Gantry never sets labels on foreign volumes.

@@ -45,6 +45,7 @@ public static class GantryTheme
             Success = "#4CC38A",
             Warning = "#E5A54B",
             Error = "#F2726C",
+            ErrorContrastText = "#101319",
             Divider = "#272D38",
         },
         LayoutProperties = new LayoutProperties { DefaultBorderRadius = "8px" },

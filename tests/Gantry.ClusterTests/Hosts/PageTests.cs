@@ -144,6 +144,8 @@ public sealed class PageTests
         await browser.OpenAsync("nodes/m2");
         await Button("Drain").ClickAsync();
         await page.GetByRole(AriaRole.Dialog).WaitForAsync();
+        if ((await cluster.GantryAsync(Ct, "service", "ps", "shop_db")).Output.Contains(" m2 ", StringComparison.Ordinal))
+            await page.GetByText("The data of shop_db is on this node only").WaitForAsync();
         problems.AddRange(await browser.InspectAsync("busy-dialog"));
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Drain" }).ClickAsync();
         await Heading("still to leave").WaitForAsync();

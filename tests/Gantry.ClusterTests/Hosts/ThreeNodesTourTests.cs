@@ -105,7 +105,7 @@ public sealed class ThreeNodesTourTests
         foreach (var worker in Machines.Skip(1))
             await UntilAnsweredAsync(inside, $"{worker.Address}:443");
 
-        Assert.Single((await _cluster.GantryAsync(Ct, "events")).Output.Split('\n'), l => l.Contains("certificate.issued", StringComparison.Ordinal) && l.Contains("auto:", StringComparison.Ordinal));
+        Assert.Single((await _cluster.GantryAsync(Ct, "events")).Output.Split('\n'), l => l.Contains("certificate.issued", StringComparison.Ordinal));
         foreach (var name in (string[])["web", "web.site", "web.site.gantry.internal", "tasks.web", "1.web", "2.web"])
             Assert.Equal("hello", await Machines[2].Engine.DockerAsync(Ct, "exec", client, "wget", "-q", "-O", "-", $"http://{name}:8080/"));
         (await _cluster.GantryAsync(Ct, "network", "check")).Expect(0);

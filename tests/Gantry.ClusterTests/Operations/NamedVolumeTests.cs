@@ -26,7 +26,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         var (second, markAfterUpdate) = await MarkAsync(stack, otherThan: first);
         await GantryAsync("stack", "rm", stack, "--yes");
         await ListsAsync(stack, volume => volume.Contains("\"kept\":true", StringComparison.Ordinal), "its volume is listed as kept");
-        await _server.Api.DeployAsync(stack, Marking(), Ct);
+        Assert.Empty((await _server.Api.DeployAsync(stack, Marking(), Ct)).Warnings);
         var (_, markAfterRemoval) = await MarkAsync(stack, otherThan: second);
 
         Assert.Equal((mark, mark), (markAfterUpdate, markAfterRemoval));
