@@ -25,6 +25,9 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     private const int DefaultMtu = 1500;
 
+    /// <summary>Anybody on the way can report a smaller one. Where it is true, the kernel sends WireGuard's packets in fragments.</summary>
+    private const int LeastMtu = 1280;
+
     /// <summary>Holds the node's own address where no interface of ours does.</summary>
     private const string Loopback = "lo";
 
@@ -163,7 +166,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     // The smallest on the way to any node: a packet that is too large for one would be lost there.
     private async Task FollowPathMtuAsync(CancellationToken ct)
     {
-        var mtu = _addresses.Select(PathMtuTo).Append(DefaultMtu).Min();
+        var mtu = Math.Clamp(_addresses.Select(PathMtuTo).Min() ?? DefaultMtu, LeastMtu, DefaultMtu);
         if (mtu == _mtu)
             return;
         await RunAsync(["link", "set", name, "mtu", $"{mtu - Overhead}"], ct);

@@ -326,7 +326,7 @@ public sealed class AttackTests
 
         (await rig.SendAsync(new HttpMethod(method), path, body)).EnsureSuccessStatusCode().Dispose();
 
-        await Assert.ThrowsAnyAsync<IOException>(() => events.CopyToAsync(Stream.Null, Ct));
+        await Assert.ThrowsAnyAsync<IOException>(() => events.CopyToAsync(Stream.Null, Ct)).WaitAsync(TimeSpan.FromSeconds(30), Ct);
     }
 
     private static async Task<HttpStatusCode> StatusAsync(ApiRig rig, string path, params (string, string)[] headers)
