@@ -156,7 +156,7 @@ public sealed class PageTests
             await page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).ScrollIntoViewIfNeededAsync();
         await browser.KeepPictureAsync("busy-stack-end");
 
-        await InspectPagesAsync("busy", [.. Lists, "stacks/shop", "stacks/shop?tab=logs", "stacks/shop?tab=history", "stacks/shop?tab=deployments", "stacks/shop?tab=events", "nowhere", "services/shop_web", "services/shop_web?tab=logs", "services/shop_web?tab=settings", "deploy/shop", "nodes/m1", "jobs?job=shop_report", "secrets?name=api_key"]);
+        await InspectPagesAsync("busy", [.. Lists, "stacks/shop", "stacks/shop?tab=logs", "stacks/shop?tab=history", "stacks/shop?tab=deployments", "stacks/shop?tab=events", "map?by=cpu", "nowhere", "services/shop_web", "services/shop_web?tab=logs", "services/shop_web?tab=settings", "deploy/shop", "nodes/m1", "jobs?job=shop_report", "secrets?name=api_key"]);
 
         await Button("Log out").ClickAsync();
         await Heading("Log in to Gantry").WaitForAsync();

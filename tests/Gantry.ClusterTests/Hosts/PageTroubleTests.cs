@@ -111,7 +111,7 @@ public sealed class PageTroubleTests
         (await new GantryCommand(cluster.Server.Folder).RunAsync(Ct, "--host", $"unix://{cluster.Server.SocketPath}", "exec", "shop_loud", "touch", "/go")).Expect(0);
         await page.GetByText("100,002 lines").WaitForAsync();
 
-        // Beside other tests on two cores; alone it is a tenth of that.
+        // In milliseconds. Generous, because other tests share the two cores.
         Assert.InRange(await page.EvaluateAsync<double>("longestPause"), 0, 2000);
         await page.Locator("p.muted time").GetByText(" ago").WaitForAsync();
         await page.GetByLabel("Search in these lines").FillAsync("the end");

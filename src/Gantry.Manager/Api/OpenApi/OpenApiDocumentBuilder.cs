@@ -21,6 +21,8 @@ internal static class OpenApiDocumentBuilder
     /// <summary>Registers the services that the control API needs before the application is built.</summary>
     public static IServiceCollection AddControlApi(this IServiceCollection services)
     {
+        // A proxy in front may not take a bare line feed for the end of a header. Kestrel has no other way to refuse it.
+        AppContext.SetSwitch("Microsoft.AspNetCore.Server.Kestrel.DisableHttp1LineFeedTerminators", true);
         services.AddSingleton(static _ => new WriteConcurrencyLimiter());
         services.ConfigureHttpJsonOptions(options => options.SerializerOptions.TypeInfoResolverChain.Insert(0, ApiJsonContext.Default));
         services.AddOpenApi(Name, options =>

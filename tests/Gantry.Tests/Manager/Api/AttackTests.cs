@@ -201,6 +201,7 @@ public sealed class AttackTests
     [InlineData("Content-Length: two\r\n\r\n{}", "400")]
     [InlineData("Transfer-Encoding: chunked\r\n\r\nz\r\n{}\r\n0\r\n\r\n", "400")]
     [InlineData("Content-Length: 7\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n", "400")]
+    [InlineData("Content-Length: 2\n\r\n{}", "400")]
     [InlineData("Transfer-Encoding: nope\r\n\r\n{}", "400")]
     public async Task A_body_without_a_clear_end_is_refused_and_nothing_after_it_is_read(string body, string status)
     {
