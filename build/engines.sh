@@ -13,7 +13,7 @@ test_engines() {
   for project in Gantry.DockerTests Gantry.ClusterTests; do dotnet build "tests/$project" -v quiet; done
   mkdir -p "$results"
   for engine in "$@"; do
-    make_root "$state/engines/${engine%-containerd}" "${engine%-containerd}" "${run_packages[@]%%=*}" docker-cli docker-buildx docker-registry procps
+    make_root "$state/engines/${engine%-containerd}" "${engine%-containerd}" "${run_packages[@]%%=*}" docker-cli docker-buildx docker-registry procps wrk curl pebble
     passed=0 failed=0 skipped=0
     test_on "$engine" Gantry.DockerTests
     test_on "$engine" Gantry.ClusterTests --filter-class '*ThreeMachinesTests' '*MeshTests' '*ThreeNodesTourTests' '*Ipv6Tests' '*FirewallReloadTests' '*MovingTasksTests' '*BuildTests' '*ImageTransferTests'
