@@ -57,10 +57,12 @@ public sealed class MovingTasksTests
         await GantryAsync("service", "scale", $"{stack}_web=6");
         await File.WriteAllTextAsync(moved, "", Ct);
         await machines[2].Engine.DockerAsync(Ct, "exec", ClientOn(machines[2], stack), "touch", "/moved");
-        Assert.Equal(["", "", ""], await Task.WhenAll(clients));
+        if (await Task.WhenAll(clients) is not ["", "", ""] and var failures)
+            Assert.Fail(await cluster.StoryAsync($"Lost by port, ingress and name, until {Uptime()}:\n{string.Join("\n--\n", failures)}"));
         var reports = await Task.WhenAll(load);
         Assert.All(reports, report => Assert.DoesNotMatch("Socket errors|Non-2xx", report));
         var rate = reports.Sum(report => double.Parse(report.Split("Requests/sec:")[1].Split('\n')[0], CultureInfo.InvariantCulture));
+        TestContext.Current.TestOutputHelper?.WriteLine($"{rate:0} requests a second");
 
         // Beside other tests, two cores do not answer as many.
         Assert.InRange(rate, LongRun.IsAsked ? 500 : 50, 1000);

@@ -59,7 +59,10 @@ internal sealed class AcmeServer : IDisposable
         };
         var file = Path.Combine(_folder.FullName, "config.json");
         await File.WriteAllTextAsync(file, config.ToJsonString(), ct);
-        Run("pebble-challtestsrv", "-defaultIPv4", address, "-defaultIPv6", "", "-dns01", $"127.0.0.1:{_ports[2]}", "-http01", "", "-https01", "", "-tlsalpn01", "", "-management", $"127.0.0.1:{_ports[3]}");
+
+        // Newer releases have renamed the option.
+        var dnsOption = (await HostTool.TryRunAsync(ct, "pebble-challtestsrv", "-h")).Errors.Contains("-dns01", StringComparison.Ordinal) ? "-dns01" : "-dnsserver";
+        Run("pebble-challtestsrv", "-defaultIPv4", address, "-defaultIPv6", "", dnsOption, $"127.0.0.1:{_ports[2]}", "-http01", "", "-https01", "", "-tlsalpn01", "", "-management", $"127.0.0.1:{_ports[3]}");
         Run("pebble", "-config", file, "-dnsserver", $"127.0.0.1:{_ports[2]}");
         foreach (var port in new[] { _ports[0], _ports[2] })
             await Eventually.HoldsAsync(token => ListensAsync(port, token), Eventually.Patience, () => Task.FromResult($"something listens on port {port}"), ct);
