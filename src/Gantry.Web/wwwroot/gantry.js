@@ -18,6 +18,11 @@
 const systemTheme = matchMedia('(prefers-color-scheme: dark)');
 const isDark = () => gantry.appearance() === 'system' ? systemTheme.matches : gantry.appearance() === 'dark';
 
+// The terminal takes every key, Tab too: without a mouse, nobody could leave it.
+addEventListener('keydown', event => {
+    if (event.key === 'Tab' && event.shiftKey && event.target.closest('.terminal')) event.stopPropagation();
+}, { capture: true });
+
 // What pages need of the browser and Blazor does not offer.
 globalThis.gantry = {
     appearance: () => localStorage.getItem('appearance') ?? 'system',

@@ -87,6 +87,79 @@ public sealed class PageTroubleTests
     }
 
     [Fact]
+    public async Task A_person_without_a_mouse_deploys_scales_uses_a_terminal_and_removes_a_stack()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
+        await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);
+        var (page, keys) = (browser.Page, browser.Page.Keyboard);
+        await browser.VisitAsync(cluster.Server, Ct);
+        await TabToAsync(page.GetByLabel("User name"));
+        await keys.TypeAsync("ana");
+        await TabToAsync(page.GetByLabel("Password"));
+        await keys.TypeAsync("correct horse battery\n");
+
+        await PressAsync(page.Locator("main a[href^=deploy]").First);
+        await TabToAsync(page.GetByLabel("Name of the stack"));
+        await keys.TypeAsync("shop");
+        await TabToAsync(page.GetByLabel("Compose file"));
+        await keys.PressAsync("Control+a");
+        await keys.InsertTextAsync("services: {web: {image: 'busybox:1.36', init: true, command: sleep 100000}}");
+        await PressAsync(page.GetByRole(AriaRole.Button, new() { Name = "Deploy 1 change", Disabled = false }));
+        await page.Locator(".head .state").GetByText("succeeded", new() { Exact = true }).WaitForAsync();
+
+        await PressAsync(Link("Services"));
+        await PressAsync(page.Locator("main a[href='services/shop_web']"));
+        await PressAsync(Button("One replica of web more"));
+        await page.GetByText("2 / 2").WaitForAsync();
+
+        await PressAsync(page.Locator("button.search"));
+        await page.Locator("[role=combobox]:focus").WaitForAsync();
+        await keys.TypeAsync("terminal web.1");
+        await page.GetByRole(AriaRole.Option, new() { Name = "Terminal in shop_web.1" }).WaitForAsync();
+        await keys.PressAsync("Enter");
+        await page.GetByText("Connected").WaitForAsync();
+        await keys.TypeAsync("echo $((6 * 7))\n");
+        await page.Locator(".xterm-rows").GetByText("42", new() { Exact = true }).WaitForAsync();
+
+        // A shell needs the key Tab itself, so the way out is backwards.
+        await TabToAsync(Link("Stacks"), "Shift+Tab");
+        await PressAsync(Link("Stacks"));
+        await PressAsync(page.Locator("main a[href='stacks/shop']"));
+        await PressAsync(Button("Remove"));
+        await page.Locator("[role=dialog]:focus-within").WaitForAsync();
+        await keys.PressAsync("Escape");
+        await page.GetByRole(AriaRole.Dialog).WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        await PressAsync(Button("Remove"));
+        await PressAsync(page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }));
+        await PressAsync(Link("Overview"));
+        await page.GetByText("Nothing runs here yet").WaitForAsync();
+        await PressAsync(Button("Log out"));
+        await page.GetByRole(AriaRole.Heading, new() { Name = "Log in to Gantry" }).WaitForAsync();
+        Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
+
+        ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+        ILocator Link(string name) => page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" }).Locator(".rail-link", new() { HasText = name });
+
+        async Task PressAsync(ILocator control)
+        {
+            await TabToAsync(control);
+            Assert.True(await control.EvaluateAsync<bool>("e => getComputedStyle(e).outlineStyle !== 'none'"), $"Nothing shows that {control} has the focus.");
+            await keys.PressAsync("Enter");
+        }
+
+        async Task TabToAsync(ILocator control, string key = "Tab")
+        {
+            for (var presses = 0; !await control.EvaluateAsync<bool>("e => e === document.activeElement"); presses++)
+            {
+                if (presses == 150)
+                    Assert.Fail($"{key} does not reach {control}; the focus is on {await page.EvaluateAsync<string>("document.activeElement.outerHTML.slice(0, 200)")}.");
+                await keys.PressAsync(key);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_wrong_clock_changes_no_age_and_ten_thousand_lines_a_second_do_not_freeze_the_page()
     {
         const string Flood = """
