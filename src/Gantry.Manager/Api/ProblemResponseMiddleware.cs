@@ -139,6 +139,8 @@ internal static class ApiProblemFactory
 
     public static ApiProblemException TooLarge(string detail) => Of(413, "Too large", "too_large", detail);
 
+    public static ApiProblemException Misdirected(string detail) => Of(421, "Unknown host name", "unknown_host", detail);
+
     public static ApiProblemException UnsupportedMediaType() => Of(415, "Unsupported media type", "invalid_request", "Send application/json.");
 
     public static ApiProblemException Refused(string detail) => Of(422, "Refused", "refused", detail);

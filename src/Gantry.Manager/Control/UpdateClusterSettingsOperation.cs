@@ -33,15 +33,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         var liveness = LivenessOf(settings, request);
         if (liveness.Refusal() is { } impossible)
             return new ObjectChangeOutcome<ClusterSettings>.Rejected(impossible);
-        var next = settings with
-        {
-            Scheduling = request.Strategy ?? settings.Scheduling,
-            AddressPool = request.AddressPool ?? settings.AddressPool,
-            ChosenLiveness = liveness == settings.Liveness ? settings.ChosenLiveness : liveness,
-            Rebalance = request.Rebalance ?? settings.Rebalance,
-            Mesh = request.Mesh ?? settings.Mesh,
-            ChosenNodeCertificateLife = request.NodeCertificateLife ?? settings.ChosenNodeCertificateLife,
-        };
+        var next = Merge(settings, request, liveness);
         if (next != settings)
         {
             tx.Put(next);
@@ -51,6 +43,17 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
     }
 
+    private static ClusterSettings Merge(ClusterSettings settings, ClusterUpdateRequest request, HeartbeatSettings liveness) => settings with
+    {
+        Scheduling = request.Strategy ?? settings.Scheduling,
+        AddressPool = request.AddressPool ?? settings.AddressPool,
+        ChosenLiveness = liveness == settings.Liveness ? settings.ChosenLiveness : liveness,
+        Rebalance = request.Rebalance ?? settings.Rebalance,
+        Mesh = request.Mesh ?? settings.Mesh,
+        ChosenNodeCertificateLife = request.NodeCertificateLife ?? settings.ChosenNodeCertificateLife,
+        ImageRateMbits = request.ImageRateMbits ?? settings.ImageRateMbits,
+    };
+
     private static string? Problem(Snapshot state, ClusterUpdateRequest request)
     {
         if (request.Strategy is SchedulingStrategy.Unrecognized)
@@ -59,6 +62,8 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             return unusable;
         if (request.NodeCertificateLife is { } life && (life < LeastLife || life > MostLife))
             return "The lifetime of node certificates must be from 1 hour to 825 days.";
+        if (request.ImageRateMbits < 0)
+            return "The image transfer rate must be a number of Mbit/s, or 0 for no limit.";
         if (request.Mesh is NodeTrafficEncryptionMode.Unrecognized)
             return "The mesh must be wireguard or off.";
         return request.Rebalance is RebalanceMode.Unrecognized ? "The rebalancing mode must be manual or auto." : null;
@@ -90,6 +95,8 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             yield return $"mesh {after.Mesh.ToString().ToLowerInvariant()}";
         if (before.NodeCertificateLife != after.NodeCertificateLife)
             yield return $"node certificate lifetime {after.NodeCertificateLife.TotalHours:0.##} h";
+        if (before.ImageRateMbits != after.ImageRateMbits)
+            yield return after.ImageRateMbits == 0 ? "no limit for image transfers" : $"image transfers at most {after.ImageRateMbits} Mbit/s";
     }
 }
 

@@ -23,6 +23,9 @@ public sealed record ClusterItem(
 
     /// <summary>Lifetime of a node's certificate; it is renewed after two thirds. Zero when the server is too old to report it.</summary>
     public TimeSpan NodeCertificateLife { get; init; }
+
+    /// <inheritdoc cref="ClusterSettings.ImageRateMbits"/>
+    public int ImageRateMbits { get; init; }
 }
 
 /// <summary>Body of <c>POST /v1/cluster/update</c>. Null leaves a setting unchanged.</summary>
@@ -35,6 +38,7 @@ public sealed record ClusterItem(
 /// <param name="Rebalance">Whether running tasks are moved to better nodes automatically or on request.</param>
 /// <param name="Mesh">How packets between containers on different nodes travel.</param>
 /// <param name="NodeCertificateLife">Applies to newly issued certificates, 1 hour to 825 days.</param>
+/// <param name="ImageRateMbits">The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.</param>
 public sealed record ClusterUpdateRequest(
     SchedulingStrategy? Strategy = null,
     string? AddressPool = null,
@@ -44,7 +48,8 @@ public sealed record ClusterUpdateRequest(
     TimeSpan? RestartGrace = null,
     RebalanceMode? Rebalance = null,
     TimeSpan? NodeCertificateLife = null,
-    NodeTrafficEncryptionMode? Mesh = null);
+    NodeTrafficEncryptionMode? Mesh = null,
+    int? ImageRateMbits = null);
 
 /// <summary>A node's part of the address pool. Each network used by its tasks takes one subnet of it.</summary>
 /// <param name="Range">CIDR; null when the pool has no part for this node.</param>

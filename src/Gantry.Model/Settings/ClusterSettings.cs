@@ -31,6 +31,9 @@ public sealed record ClusterSettings(
     /// <summary>The configured lifetime of node certificates. Null: <see cref="DefaultNodeCertificateLife"/>.</summary>
     public TimeSpan? ChosenNodeCertificateLife { get; init; }
 
+    /// <summary>The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.</summary>
+    public int ImageRateMbits { get; init; }
+
     /// <summary>Null when no CA rotation is in progress.</summary>
     public CaRotation? CaRotation { get; init; }
 

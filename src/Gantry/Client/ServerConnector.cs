@@ -98,7 +98,9 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             throw new CliException(
                 ExitCode.Unreachable,
                 $"The certificate of {address} is not trusted: {e.Message}",
-                "Add the server's CA to the context: gantry context add NAME --host … --ca FILE",
+                e.Message.Contains(nameof(SslPolicyErrors.RemoteCertificateNameMismatch), StringComparison.Ordinal)
+                    ? "Use the address that the server advertises, or start the server with this one in --tls-san."
+                    : "Add the server's CA to the context: gantry context add NAME --host … --ca FILE",
                 e);
         }
         catch (IOException e)

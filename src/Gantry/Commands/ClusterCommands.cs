@@ -54,8 +54,13 @@ internal static class ClusterCommands
             CompletionSources = { "wireguard", "off" },
         };
         var life = Time("--node-certificate-life", "Validity of new node certificates, 1h to 825d (default 90d). They are renewed after two thirds of this time");
+        var imageRate = new Option<int?>("--image-rate")
+        {
+            Description = "Limit the bandwidth of all image transfers between nodes together, in Mbit/s (default 0: no limit). Also applies to transfers in progress",
+            HelpName = "MBITS",
+        };
         return new Command("update", "Update cluster settings. Running tasks are not moved, except with --rebalance auto")
-            .With(strategy, addressPool, heartbeat, suspectAfter, downAfter, restartGrace, rebalance, mesh, life, parts.Common.DryRun)
+            .With(strategy, addressPool, heartbeat, suspectAfter, downAfter, restartGrace, rebalance, mesh, life, imageRate, parts.Common.DryRun)
             .Does(parts, async (session, ct) =>
             {
                 var request = new ClusterUpdateRequest(
@@ -67,7 +72,8 @@ internal static class ClusterCommands
                     SpanOf(session, restartGrace),
                     RebalanceOf(session.Get(rebalance)),
                     SpanOf(session, life),
-                    MeshOf(session.Get(mesh)));
+                    MeshOf(session.Get(mesh)),
+                    session.Get(imageRate));
                 if (request == new ClusterUpdateRequest())
                     throw CliException.Usage("No changes given.", "Run gantry cluster update --help to see the options.");
                 Print(session.Printer, await session.Api.CallAsync(
@@ -116,6 +122,8 @@ internal static class ClusterCommands
         printer.Line($"mesh {cluster.Mesh.ToString().ToLowerInvariant()}");
         if (cluster.NodeCertificateLife > TimeSpan.Zero)
             printer.Line(string.Create(CultureInfo.InvariantCulture, $"node certificates valid for {cluster.NodeCertificateLife.TotalDays:0.##} days"));
+        if (cluster.ImageRateMbits > 0)
+            printer.Line($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
         printer.Line();
         var table = new TextTable(["NODE", "RANGE", "NETWORKS", "MOST", "BLOCKED"]);
         foreach (var node in cluster.Nodes)

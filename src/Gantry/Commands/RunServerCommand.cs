@@ -27,16 +27,17 @@ internal static class RunServerCommand
         var api = ServerAndWorkerOptions.Text("--api-listen", "Listen address of the control API, with TLS (default 0.0.0.0:4000)", "ADDR:PORT");
         var ui = ServerAndWorkerOptions.Text("--ui-listen", "Listen address of the web UI, with TLS, or 'off' (default 0.0.0.0:4001)", "ADDR:PORT");
         var telemetry = ServerAndWorkerOptions.Text("--telemetry-listen", "Listen address for health checks, metrics and API documentation (default 127.0.0.1:4002)", "ADDR:PORT");
+        var sans = ServerAndWorkerOptions.Text("--tls-san", "Further DNS names or IP addresses by which clients and browsers reach this server, separated by commas. They are added to its certificate", "NAMES");
         var passphrase = ServerAndWorkerOptions.Text("--secrets-passphrase-file", "File with the passphrase that protects the secrets. The first use sets the passphrase. If you later start the server without this option, the secrets stay locked until you run 'gantry unlock'", "FILE");
         var directory = ServerAndWorkerOptions.Text("--acme-directory", "URL of the ACME server that issues certificates for routes with 'tls: auto' (default: Let's Encrypt; by using it, you agree to its terms of service)", "URL");
         var email = ServerAndWorkerOptions.Text("--acme-email", "Your contact email address for the ACME server", "EMAIL");
         var roots = ServerAndWorkerOptions.Text("--acme-ca", "PEM file with the CA that signed the ACME server's own certificate (default: the CAs that this machine trusts)", "FILE");
         var config = ServerAndWorkerOptions.Config();
-        var command = new Command("server", "Run a Gantry server: a manager and a worker in one process") { config, socket, api, ui, telemetry, passphrase, directory, email, roots };
+        var command = new Command("server", "Run a Gantry server: a manager and a worker in one process") { config, socket, api, ui, telemetry, sans, passphrase, directory, email, roots };
         machine.AddTo(command);
         command.SetAction((parsed, ct) =>
         {
-            IReadOnlyList<string> names = [.. machine.Names, .. ((Option<string?>[])[socket, api, ui, telemetry, passphrase, directory, email, roots]).Select(ServerAndWorkerOptions.NameOf)];
+            IReadOnlyList<string> names = [.. machine.Names, .. ((Option<string?>[])[socket, api, ui, telemetry, sans, passphrase, directory, email, roots]).Select(ServerAndWorkerOptions.NameOf)];
             var values = new LayeredConfiguration(parsed, environment, ServerConfigFile.Read(parsed.GetValue(config), names));
             var worker = machine.Read(values);
             var settings = new ServerSettings(
@@ -52,6 +53,7 @@ internal static class RunServerCommand
             {
                 Acme = ServerOptionsParser.Acme(values.Given(directory, "GANTRY_ACME_DIRECTORY"), values.Given(email, "GANTRY_ACME_EMAIL"), values.Given(roots, "GANTRY_ACME_CA")),
                 Ingress = worker.Ingress,
+                TlsSans = [.. values.Value(sans, "GANTRY_TLS_SAN", "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(n => ServerOptionsParser.Host(sans.Name, n))],
                 UiListen = ServerAndWorkerOptions.Listener(values, ui, "GANTRY_UI_LISTEN", $"0.0.0.0:{UiPort}"),
                 SecretsPassphrase = values.Given(passphrase, "GANTRY_SECRETS_PASSPHRASE_FILE") is { } file ? ServerOptionsParser.Passphrase(file) : null,
             };
@@ -124,9 +126,9 @@ internal static partial class ServerOptionsParser
     }
 
     /// <exception cref="CliException">It is neither an IP address nor a DNS name.</exception>
-    public static string Advertised(string text) => Uri.CheckHostName(text) is UriHostNameType.IPv4 or UriHostNameType.IPv6 or UriHostNameType.Dns
+    public static string Host(string flag, string text) => Uri.CheckHostName(text) is UriHostNameType.IPv4 or UriHostNameType.IPv6 or UriHostNameType.Dns
         ? text
-        : throw new CliException(ExitCode.Usage, $"--advertise '{text}' is not a valid IP address or DNS name.", "Use a value such as 192.0.2.1, 2001:db8::1 or gantry.example.com, without a port.");
+        : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid IP address or DNS name.", "Use a value such as 192.0.2.1, 2001:db8::1 or gantry.example.com, without a port.");
 
     /// <exception cref="CliException">Not a valid node name.</exception>
     public static string NodeName(string text) => NamePattern().IsMatch(text)

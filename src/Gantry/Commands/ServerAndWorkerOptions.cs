@@ -47,7 +47,7 @@ internal sealed class ServerAndWorkerOptions
     public WorkerSettings Read(LayeredConfiguration values) => new(
         Path.GetFullPath(values.Value(_dataDir, "GANTRY_DATA_DIR", "/var/lib/gantry")),
         EngineOf(values),
-        ServerOptionsParser.Advertised(values.Value(_advertise, "GANTRY_ADVERTISE", AdvertiseAddressDetector.First())),
+        ServerOptionsParser.Host(_advertise.Name, values.Value(_advertise, "GANTRY_ADVERTISE", AdvertiseAddressDetector.First())),
         ServerOptionsParser.NodeName(values.Value(_name, "GANTRY_NAME", Dns.GetHostName())),
         Listener(values, _dns, "GANTRY_DNS_LISTEN", $"127.0.0.1:{DnsPort}"),
         ServerOptionsParser.Port("--mesh-port", values.Value(_meshPort, "GANTRY_MESH_PORT", "51820")))

@@ -25,7 +25,7 @@ internal sealed class ManagerComponents
         var pulse = new NodeHeartbeatTracker(time);
         Sessions = new WorkerSessions(
             store, Inbox, Registration, pulse, Usages, new PendingWorkerStreams(),
-            host => EncryptedRegistryLoginReader.Find(store.Current, host, box), value => box.Open(value), managers, authority, new ImageRelay(store, logs.CreateLogger<ImageRelay>()), time);
+            host => EncryptedRegistryLoginReader.Find(store.Current, host, box), value => box.Open(value), managers, authority, new ImageRelay(store, time, logs.CreateLogger<ImageRelay>()), time);
         var placer = new TaskPlacerCache();
         Duties =
         [

@@ -17,6 +17,7 @@ using Gantry.Output;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -49,10 +50,16 @@ internal sealed class ServerListeners : IAsyncDisposable
             PageAddress = () => _hasOwnPort ? new UriBuilder(settings.ManagerAddress) { Port = settings.UiListen?.Port ?? 0 }.Uri.ToString() : $"{settings.ManagerAddress}/",
         };
         var callers = new RequestAuthenticator(token, commands.Credentials, new NodeAuthenticator(authority, manager.Store, time));
+        var hosts = new HostHeaderCheck([.. OwnNames()]);
+        _control.Use(next => http => http.Request.IsHttps ? hosts.InvokeAsync(http, next) : next(http));
         _control.Use(next => http => WebUiFileServer.InvokeAsync(http, next));
         _control.MapControlApi(new ControlApiDependencies(manager.Store, commands, streams, facts, authority, manager.Sessions, manager.Usages, manager.Events, () => managers, callers.Of, time));
 
         _telemetry = Application(logs, kestrel => kestrel.Listen(settings.TelemetryListen), _ => { });
+
+        // On another address it is open to all who reach it, and Prometheus may know the machine by any name.
+        if (IPAddress.IsLoopback(settings.TelemetryListen.Address))
+            _telemetry.Use(next => http => hosts.InvokeAsync(http, next));
         _telemetry.MapTelemetry(manager.Store, manager.Usages, facts, time, ct => OpenApiDocumentBuilder.WriteAsync(_control.Services, ct));
     }
 
@@ -136,21 +143,19 @@ internal sealed class ServerListeners : IAsyncDisposable
         }
     }
 
-    private IEnumerable<string> OwnNames()
-    {
-        yield return "localhost";
-        yield return _settings.Name;
-        yield return Dns.GetHostName();
-        if (!IPAddress.TryParse(_settings.Advertise, out _))
-            yield return _settings.Advertise;
-    }
+    private IEnumerable<string> OwnNames() =>
+        ["localhost", _settings.Name, Dns.GetHostName(), .. _settings.TlsSans.Prepend(_settings.Advertise).Where(name => !IPAddress.TryParse(name, out _))];
 
     private IEnumerable<IPAddress> OwnAddresses()
     {
         yield return IPAddress.Loopback;
         yield return IPAddress.IPv6Loopback;
-        if (IPAddress.TryParse(_settings.Advertise, out var advertised))
-            yield return advertised;
+        foreach (var name in _settings.TlsSans.Prepend(_settings.Advertise))
+        {
+            if (IPAddress.TryParse(name, out var address))
+                yield return address;
+        }
+
         if (HostIpOf(_settings.ApiListen) is not null)
             yield return _settings.ApiListen.Address;
     }
@@ -164,6 +169,25 @@ internal sealed class ServerListeners : IAsyncDisposable
 
     private static string? HostIpOf(IPEndPoint endpoint) =>
         endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any) ? null : endpoint.Address.ToString();
+}
+
+/// <summary>
+/// Refuses requests for a DNS name that is not this server's. Whoever owns a name can point it to any address, and their page in a
+/// visitor's browser could then read what is served there (DNS rebinding).
+/// </summary>
+/// <param name="names">The DNS names in the server's certificate.</param>
+internal sealed class HostHeaderCheck(IReadOnlyList<string> names)
+{
+    public Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        var host = http.Request.Host.Host.TrimEnd('.');
+
+        // Workers may join by any name: they know the manager by its CA, and prove themselves with a join token or a certificate.
+        return IPAddress.TryParse(host, out _) || names.Contains(host, StringComparer.OrdinalIgnoreCase) || http.Request.Path.StartsWithSegments("/v1/link")
+            ? next(http)
+            : ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.Misdirected(
+                $"This server is not known by the name '{host}'. Use its IP address, or start it with --tls-san {host}.").Problem);
+    }
 }
 
 /// <summary>Sends those who typed http:// on to https://, instead of closing their connection without a word.</summary>

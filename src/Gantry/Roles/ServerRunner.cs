@@ -228,6 +228,9 @@ internal sealed record ServerSettings(
     /// <summary>Null: the web UI is only at the API's address.</summary>
     public IPEndPoint? UiListen { get; init; }
 
+    /// <summary>Further DNS names and IP addresses by which clients reach this server.</summary>
+    public IReadOnlyList<string> TlsSans { get; init; } = [];
+
     public AcmeSettings Acme { get; init; } = new(AcmeSettings.LetsEncrypt);
 
     public IngressListenerSettings Ingress { get; init; } = new(null, null);

@@ -38,6 +38,23 @@ public sealed class ImageTransferTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Transfers_together_stay_below_the_clusters_rate()
+    {
+        const int Megabytes = 20;
+        const int Mbits = 32;
+        var engine = Cluster.Lab.Machines[1].Engine;
+        await engine.DockerAsync(Ct, "run", "--name", "large", "--network", "none", "busybox:1.36", "dd", "if=/dev/urandom", "of=/large", "bs=1000000", $"count={Megabytes}");
+        await engine.DockerAsync(Ct, "commit", "large", Image);
+        await engine.DockerAsync(Ct, "rm", "large");
+        Assert.Contains($"at most {Mbits} Mbit/s", (await Cluster.GantryAsync(Ct, "cluster", "update", "--image-rate", $"{Mbits}")).Expect(0).Output, StringComparison.Ordinal);
+        var begun = TimeProvider.System.GetTimestamp();
+
+        await Cluster.Server.DeployAndWaitAsync(RandomStack.Named("local"), OnePerNode, Ct);
+
+        Assert.InRange(TimeProvider.System.GetElapsedTime(begun).TotalSeconds, 2 * Megabytes * 8 / Mbits, 60);
+    }
+
+    [Fact]
     public async Task An_image_of_the_clients_docker_is_deployed_and_again_when_it_was_rebuilt()
     {
         var laptop = Cluster.Lab.Machines[3];

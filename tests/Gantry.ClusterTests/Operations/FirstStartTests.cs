@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
@@ -61,6 +62,40 @@ public sealed class FirstStartTests(LocalEngine engine)
         using var answer = await browser.GetAsync(new UriBuilder("http", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri, ct);
 
         Assert.Equal(new UriBuilder("https", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri, answer.Headers.Location);
+    }
+
+    /// <summary>S16.</summary>
+    [Fact]
+    public async Task The_server_answers_only_to_its_own_names_and_those_that_were_added()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await using var server = await ServerProcess.StartAsync(
+            Place with { ApiListen = $"0.0.0.0:{Ports.Free()}", Variables = new Dictionary<string, string> { ["GANTRY_TLS_SAN"] = "gantry.test, 127.0.0.2" } }, ct);
+        var context = Assert.Single(new CliContextFile(server.ConfigPath).Load().Contexts);
+        var api = new Uri(context.Addresses[0]);
+        using var handler = SecureClient.Trusting(context.CertificateAuthority!);
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) => (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
+        using var browser = new HttpClient(handler);
+
+        Uri[] addresses = [api, new(api, "/v1/stacks"), new(server.Telemetry, "/metrics")];
+        foreach (var address in addresses)
+            Assert.Equal(HttpStatusCode.MisdirectedRequest, await StatusAsync(address, "attacker.test"));
+        foreach (var host in (string[])["Gantry.test", "localhost", "192.0.2.1", "[::1]"])
+            Assert.Equal([HttpStatusCode.OK, HttpStatusCode.Unauthorized, HttpStatusCode.OK], await Task.WhenAll(addresses.Select(address => StatusAsync(address, host))));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(new Uri(api, "/v1/link/authority"), "manager.test"));
+
+        var authority = Path.Combine(server.Folder, "ca.pem");
+        await File.WriteAllTextAsync(authority, context.CertificateAuthority, ct);
+        var command = new GantryCommand(server.Folder) { ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = context.Token! };
+        (await command.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.2:{api.Port}")).Expect(0);
+        Assert.Contains("--tls-san", (await command.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.3:{api.Port}")).Errors, StringComparison.Ordinal);
+
+        async Task<HttpStatusCode> StatusAsync(Uri address, string host)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, address) { Headers = { Host = host } };
+            using var response = await browser.SendAsync(request, ct);
+            return response.StatusCode;
+        }
     }
 
     [Theory]

@@ -50,7 +50,7 @@ internal sealed class LinkRig : IAsyncDisposable
         _inbox = new TaskStatusInbox(store, time, NullLogger<TaskStatusInbox>.Instance);
         Sessions = new WorkerSessions(
             store, _inbox, new NodeRecordUpdater(store, time), new NodeHeartbeatTracker(time), Usages, new PendingWorkerStreams(), Logins.GetValueOrDefault, value => value,
-            () => Managers, Authority, new ImageRelay(store, NullLogger<ImageRelay>.Instance), time);
+            () => Managers, Authority, new ImageRelay(store, time, NullLogger<ImageRelay>.Instance), time);
         Tokens = new JoinTokenOperations(store, _ids, Authority, time);
         _rotate = new RotateCaOperation(store, Authority, time);
         _duty = new CaRotationLoop(store, Authority, time, NullLogger<CaRotationLoop>.Instance).RunAsync(_ending.Token);

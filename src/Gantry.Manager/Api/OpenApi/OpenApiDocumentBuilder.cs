@@ -16,7 +16,7 @@ internal static class OpenApiDocumentBuilder
 {
     private const string Name = "v1";
 
-    private static readonly int[] ProblemsOfAnyRoute = [400, 401, 403, 500];
+    private static readonly int[] ProblemsOfAnyRoute = [400, 401, 403, 421, 500];
 
     /// <summary>Registers the services that the control API needs before the application is built.</summary>
     public static IServiceCollection AddControlApi(this IServiceCollection services)

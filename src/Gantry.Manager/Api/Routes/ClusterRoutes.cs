@@ -102,6 +102,7 @@ internal static class ClusterItemMapper
             Rebalance = settings.Rebalance,
             Mesh = settings.Mesh,
             NodeCertificateLife = settings.NodeCertificateLife,
+            ImageRateMbits = settings.ImageRateMbits,
         };
     }
 

@@ -181,7 +181,7 @@ internal sealed class ApiRig : IAsyncDisposable
         _inbox = inbox;
         var link = new WorkerSessions(
             Store, inbox, new NodeRecordUpdater(Store, TimeProvider.System), new NodeHeartbeatTracker(TimeProvider.System), Usages, new PendingWorkerStreams(), _ => null, value => value,
-            () => Managers, authority, new ImageRelay(Store, NullLogger<ImageRelay>.Instance), TimeProvider.System);
+            () => Managers, authority, new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), TimeProvider.System);
         var commands = ControlOperations.For(
             Store, ids, TimeProvider.System, new DataKeyCipher([new byte[32]], _ => { }), KeyStore.In(_folder.FullName), streams, authority, () => Managers, UploadedComposeReader.Read, [new ServerListeningPort(4000, "tcp", null, "the control API")]);
         var seals = EventSealSigner.Open(KeyStore.In(_folder.FullName));

@@ -83,6 +83,7 @@ public sealed class ClusterTests
     [InlineData("""{"rebalance":"always"}""", "The rebalancing mode must be manual or auto.")]
     [InlineData("""{"nodeCertificateLife":"00:59:59"}""", "The lifetime of node certificates must be from 1 hour to 825 days.")]
     [InlineData("""{"nodeCertificateLife":"825.00:00:01"}""", "The lifetime of node certificates must be from 1 hour to 825 days.")]
+    [InlineData("""{"imageRateMbits":-1}""", "The image transfer rate must be a number of Mbit/s, or 0 for no limit.")]
     [InlineData("""{"strategy":"random"}""", "The strategy must be spread, binpack, roundrobin or epvm.")]
     public async Task What_cannot_be_is_refused_by_name(string body, string reason)
     {

@@ -54,7 +54,7 @@ public sealed class OpenApiDocumentTests
     {
         await using var rig = await DryRunTests.PreparedAsync();
         var operations = await OperationsAsync(rig);
-        int[] ofAnyRoute = [400, 401, 403, 500];
+        int[] ofAnyRoute = [400, 401, 403, 421, 500];
         int[] ofChanges = [404, 409, 412, 413, 422, 503, 507];
 
         Assert.All(operations, o => Assert.Empty(ofAnyRoute.Except(o.Statuses)));

@@ -42,7 +42,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
         _inbox = new TaskStatusInbox(_store, _time, NullLogger<TaskStatusInbox>.Instance);
         _link = new InProcessManagerClient(new WorkerSessions(
             _store, _inbox, new NodeRecordUpdater(_store, _time), _pulse, new NodeResourceUsageCache(), new PendingWorkerStreams(), _ => null, value => value,
-            () => [], authority, new ImageRelay(_store, NullLogger<ImageRelay>.Instance), _time));
+            () => [], authority, new ImageRelay(_store, _time, NullLogger<ImageRelay>.Instance), _time));
     }
 
     public ValueTask DisposeAsync()

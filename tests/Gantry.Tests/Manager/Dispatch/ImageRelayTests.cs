@@ -42,7 +42,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
         var receivers = new List<Node>();
         for (var i = 1; i <= 5; i++)
             receivers.Add(await AddAsync($"n{i}", hasImage: false, needsImage: true));
-        var relay = new ImageRelay(Store, NullLogger<ImageRelay>.Instance);
+        var relay = new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance);
         var offers = receivers.ConvertAll(r => RequestAsync(relay, r));
 
         await Task.WhenAll(await FirstAsync(offers, 3));
@@ -65,7 +65,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
         _away = away.Id;
         _mayFinish.Release();
 
-        var offer = await RequestAsync(new ImageRelay(Store, NullLogger<ImageRelay>.Instance), receiver, failed.Id);
+        var offer = await RequestAsync(new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), receiver, failed.Id);
 
         Assert.Equal(last.Id, offer.From);
         Assert.DoesNotContain(failed.Id, Senders());
@@ -77,7 +77,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
         await AddAsync("n0", hasImage: true, needsImage: false);
         var curious = await AddAsync("n1", hasImage: false, needsImage: false);
 
-        var offer = await RequestAsync(new ImageRelay(Store, NullLogger<ImageRelay>.Instance), curious);
+        var offer = await RequestAsync(new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), curious);
 
         Assert.Equal($"no task of this node uses {Image}", offer.Problem);
         Assert.Empty(Senders());
