@@ -95,7 +95,7 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
 
         IEnumerable<ServiceRoute> RoutesOf(IngressBackendService service) =>
             from route in service.Routes
-            let tasks = service.Backends.Select(address => Of(address, route.Port)).ToList()
+            let tasks = service.Backends.Select(address => Of(address, service.PortOf(address, route))).ToList()
             select new ServiceRoute(route, new Upstream(service.FullName, tasks) { Policy = route.Policy, IsPaused = service.IsPaused, Checks = ChecksOf(route, tasks, checks) }, GateOf(service, route));
 
         Destination Of(string address, int port)

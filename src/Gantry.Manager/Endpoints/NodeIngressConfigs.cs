@@ -14,13 +14,14 @@ internal sealed class NodeIngressConfigs
     /// <summary>A node with this label set to <c>false</c> runs no ingress.</summary>
     public const string NodeLabel = "gantry.ingress";
 
+    private readonly Snapshot _state;
     private readonly TableVersions _read;
     private readonly IngressRouteInputs _input;
     private readonly List<IReadOnlyList<ServiceEndpoint>> _endpoints;
 
     private NodeIngressConfigs(Snapshot state, TableVersions read, ServiceEndpoints endpoints, NodeIngressConfigs? before)
     {
-        _read = read;
+        (_state, _read) = (state, read);
         _input = before is not null && read == before._read ? before._input : InputOf(state, read, before);
         _endpoints = [.. _input.Services.Select(endpoints.On)];
         var isUnchanged = before is not null && ReferenceEquals(before._input, _input) && before._endpoints.SequenceEqual(_endpoints, ReferenceEqualityComparer.Instance);
@@ -45,6 +46,7 @@ internal sealed class NodeIngressConfigs
             .. _input.Services.Zip(_endpoints, (s, endpoints) => new IngressBackendService(s.Stack, s.Name, s.Spec.Ingress, [.. endpoints.Where(e => e.IsFor(node)).Select(e => e.Address)])
             {
                 IsPaused = s.IsIngressPaused,
+                EarlierPorts = EarlierPortsOf(s, endpoints),
             }),
         ],
     };
@@ -61,6 +63,20 @@ internal sealed class NodeIngressConfigs
         var shared = isSame ? before!._input.Shared : SharedOf(state, services);
         var without = state.Nodes.Where(n => n.Labels.GetValueOrDefault(NodeLabel) == "false").Select(n => n.Id).ToHashSet();
         return before is not null && before._input.Equals(services, shared, without) ? before._input : new IngressRouteInputs(services, shared, without);
+    }
+
+    private Dictionary<string, int>? EarlierPortsOf(Service service, IReadOnlyList<ServiceEndpoint> endpoints)
+    {
+        Dictionary<string, int>? ports = null;
+        var moved =
+            from endpoint in endpoints
+            from earlier in endpoint.EarlierSpec(_state, service)?.Ingress ?? []
+            from route in service.FileSpec.Ingress
+            where route.Port != earlier.Port && route.Claims.Intersect(earlier.Claims).Any()
+            select (Key: IngressBackendService.KeyOf(endpoint.Address, route), earlier.Port);
+        foreach (var (key, port) in moved)
+            (ports ??= [])[key] = port;
+        return ports;
     }
 
     private static List<Service> RoutedIn(Snapshot state) =>

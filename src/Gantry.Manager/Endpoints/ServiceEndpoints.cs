@@ -40,9 +40,9 @@ internal sealed class ServiceEndpoints
         [
             .. from task in ServiceTask.Serving(_state.TasksOf(service.Id), serving)
                orderby task.Slot, task.CreatedAt, task.Id
-               select OfTask(service, task) into endpoint
+               let endpoint = OfTask(service, task)
                where endpoint is not null
-               select endpoint,
+               select endpoint with { Revision = task.Revision },
         ];
 
         // A fixed address of a global service is the same on every node.
@@ -71,5 +71,11 @@ internal sealed class ServiceEndpoints
 /// <param name="IsShared">Other nodes can reach it.</param>
 internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShared)
 {
+    /// <summary>Of its service. During an update, the container listens on the ports of this one.</summary>
+    public int Revision { get; init; }
+
     public bool IsFor(NodeId node) => IsShared || Node == node;
+
+    /// <returns>What its service was last deployed with at its revision; null if that is the current one, or unknown.</returns>
+    public ServiceSpec? EarlierSpec(Snapshot state, Service service) => Revision == service.Revision ? null : state.FindRevision(service.Id, Revision)?.FileSpec;
 }

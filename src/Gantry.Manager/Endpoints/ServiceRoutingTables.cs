@@ -33,21 +33,14 @@ internal sealed class ServiceRoutingTables
 /// <summary>Maps published ports to the containers that serve them, for one snapshot. Pure.</summary>
 internal sealed class PublishedPortRoutes
 {
-    private readonly object _services;
-    private readonly IReadOnlyList<(Service Service, PublishedPort Port)> _ports;
+    private readonly Snapshot _state;
+    private readonly IReadOnlyList<ServicePort> _ports;
     private readonly List<IReadOnlyList<ServiceEndpoint>> _endpoints;
 
     private PublishedPortRoutes(Snapshot state, ServiceEndpoints endpoints, PublishedPortRoutes? before)
     {
-        _services = state.Tables.Services;
-        _ports = before is not null && ReferenceEquals(before._services, _services) ? before._ports :
-        [
-            .. from service in state.Services
-               where !service.IsRemoved && !service.IsStopped
-               from port in service.PublishedPorts
-               orderby service.FullName, port.Target, port.Published
-               select (service, port),
-        ];
+        _state = state;
+        _ports = before is not null && ReferenceEquals(before._state.Tables.Services, state.Tables.Services) ? before._ports : PortsOf(state);
         _endpoints = [.. _ports.Select(p => endpoints.On(p.Service))];
         var isSame = before is not null && ReferenceEquals(before._ports, _ports) && before._endpoints.SequenceEqual(_endpoints, ReferenceEqualityComparer.Instance);
         Mark = isSame ? before!.Mark : new object();
@@ -62,8 +55,32 @@ internal sealed class PublishedPortRoutes
     /// <summary>The containers of the node itself, and those of others that have an address of their own in the cluster.</summary>
     public IReadOnlyList<AssignedPortRoute> For(NodeId node) =>
     [
-        .. _ports.Zip(_endpoints, (p, endpoints) => new AssignedPortRoute(
-            p.Service.Stack, p.Service.Name, p.Port.Published, p.Port.Protocol, p.Port.HostIp,
-            [.. endpoints.Where(e => e.IsFor(node)).Select(e => new PortRouteBackend(e.Address, p.Port.Target, e.Node != node))])),
+        .. from pair in _ports.Zip(_endpoints)
+           let port = pair.First
+           let backends = pair.Second.Where(e => e.IsFor(node) && (port.OnlyRevision ?? e.Revision) == e.Revision).Select(e => new PortRouteBackend(e.Address, TargetOf(port, e), e.Node != node)).ToList()
+           where backends.Count > 0 || port.OnlyRevision is null
+           select new AssignedPortRoute(port.Service.Stack, port.Service.Name, port.Port.Published, port.Port.Protocol, port.Port.HostIp, backends),
     ];
+
+    private static List<ServicePort> PortsOf(Snapshot state)
+    {
+        var services = state.Services.Where(s => !s.IsRemoved && !s.IsStopped).OrderBy(s => s.FullName).ToList();
+        List<ServicePort> ports = [.. services.SelectMany(s => s.PublishedPorts.OrderBy(p => p.Target).ThenBy(p => p.Published), (s, port) => new ServicePort(s, port))];
+
+        // A port that an update gives up stays with the old tasks, since the update may fail; unless somebody needs it now.
+        var taken = ports.Select(p => p.Port).Concat(services.SelectMany(s => s.FileSpec.Container.HostPorts)).Select(p => (p.Published, p.Protocol)).ToHashSet();
+        foreach (var service in services)
+        {
+            if (service.Rollout?.FromRevision is { } from && state.FindRevision(service.Id, from)?.FileSpec is { } earlier)
+                ports.AddRange(earlier.Ports.Where(p => p.Published != 0 && taken.Add((p.Published, p.Protocol))).Select(p => new ServicePort(service, p, from)));
+        }
+
+        return ports;
+    }
+
+    private int TargetOf(ServicePort route, ServiceEndpoint endpoint) =>
+        (endpoint.EarlierSpec(_state, route.Service)?.Ports.FirstOrDefault(p => (p.Published, p.Protocol, p.HostIp) == (route.Port.Published, route.Port.Protocol, route.Port.HostIp)) ?? route.Port).Target;
+
+    /// <param name="OnlyRevision">The earlier revision that still has the port; null if the service has it.</param>
+    private sealed record ServicePort(Service Service, PublishedPort Port, int? OnlyRevision = null);
 }

@@ -33,6 +33,14 @@ public sealed record IngressBackendService(string Stack, string Service, IReadOn
 
     /// <summary>Requests wait until it is resumed.</summary>
     public bool IsPaused { get; init; }
+
+    /// <summary>During an update that changes the port of a route: the ports of the old tasks, by <see cref="KeyOf"/>. Null: there are none.</summary>
+    public IReadOnlyDictionary<string, int>? EarlierPorts { get; init; }
+
+    public static string KeyOf(string backend, IngressRoute route) => $"{backend} {route.Claims.First()}";
+
+    /// <summary>The port on which one of <see cref="Backends"/> answers a route.</summary>
+    public int PortOf(string backend, IngressRoute route) => EarlierPorts?.GetValueOrDefault(KeyOf(backend, route), route.Port) ?? route.Port;
 }
 
 /// <param name="Version">Each renewal counts it up.</param>

@@ -42,6 +42,60 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
         Assert.Equal("v4", await GetAsync("/", Ct));
     }
 
+    /// <summary>swarmkit#1171.</summary>
+    [Fact]
+    public async Task Old_tasks_keep_their_ports_while_an_update_with_others_runs_or_fails()
+    {
+        var host = $"{_stack}.test";
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Host = host, ConnectionClose = true } };
+        (await DeployWithAsync($"{_port}:80", 80)).Expect(0);
+        await shared.Process.UntilAsync(async _ => await AnswerAsync(shared.Process.Ingress) == "80", Eventually.Patience, "the ingress answers", Ct);
+
+        var update = DeployWithAsync($"{_port}:81", 81);
+        Assert.Equal(["80", "81"], await AnswersUntilAsync(update));
+        (await update).Expect(0);
+
+        var failing = DeployWithAsync($"{Ports.Free()}:82", 82, before: "sleep 3; exit 1");
+        Assert.Equal(["81"], await AnswersUntilAsync(failing));
+        Assert.NotEqual(0, (await failing).ExitCode);
+
+        async Task<CommandOutcome> DeployWithAsync(string published, int port, string before = "true")
+        {
+            await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), $$"""
+                services:
+                  web:
+                    image: busybox:1.36
+                    init: true
+                    command: [sh, -c, "{{before}}; printf {{port}} >/index.html; exec httpd -f -p {{port}} -h /"]
+                    ports: ["{{published}}"]
+                    healthcheck: {test: "wget -q -O /dev/null 127.0.0.1:{{port}}", interval: 1s, timeout: 30s, start_period: 1m}
+                    deploy: {replicas: 2, update_config: {parallelism: 1, monitor: 1s} }
+                    x-gantry: {ingress: {host: {{host}}, port: {{port}} } }
+                """, Ct);
+            return await RunAsync("deploy", _stack, "-f", "compose.yaml", "--yes");
+        }
+
+        async Task<SortedSet<string>> AnswersUntilAsync(Task end)
+        {
+            SortedSet<string> answers = [];
+            while (!end.IsCompleted)
+                answers.UnionWith([await AnswerAsync(new Uri($"http://127.0.0.1:{_port}")), await AnswerAsync(shared.Process.Ingress)]);
+            return answers;
+        }
+
+        async Task<string> AnswerAsync(Uri address)
+        {
+            try
+            {
+                return await http.GetStringAsync(address, Ct);
+            }
+            catch (HttpRequestException failure)
+            {
+                return $"{address}: {failure.Message}";
+            }
+        }
+    }
+
     [Fact]
     public async Task A_request_that_takes_long_is_finished_by_the_container_that_is_replaced()
     {
