@@ -2,8 +2,10 @@ using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Reconcile.Stacks;
@@ -39,7 +41,8 @@ internal static class StackReconciler
     private static List<ServiceId> StopOrStart(ReconcileContext context, Stack stack)
     {
         var touched = new List<ServiceId>();
-        foreach (var service in context.Tx.State.ServicesOf(stack.Name).Where(s => s.IsStopped != stack.IsStopped && !s.IsRemoved).ToList())
+        var changing = context.Tx.State.ServicesOf(stack.Name).Where(s => s.IsStopped != stack.IsStopped && !s.IsRemoved).ToList();
+        foreach (var service in stack.IsStopped ? NextToStop(context.Tx.State, stack, changing) : changing)
         {
             if (context.Tx.IsFull)
                 return touched;
@@ -48,6 +51,25 @@ internal static class StackReconciler
         }
 
         return touched;
+    }
+
+    /// <summary>
+    /// Those that no running service depends on, as Docker Compose stops them: an application may need its database to shut down. Tasks
+    /// on nodes that cannot report their end hold up nothing.
+    /// </summary>
+    /// <param name="left">The services of the stack that were not told to stop yet.</param>
+    private static List<Service> NextToStop(Snapshot state, Stack stack, List<Service> left)
+    {
+        if (left.Count == 0)
+            return left;
+        var running = state.ServicesOf(stack.Name)
+            .Where(s => s.FileSpec.DependsOn.Count > 0 && state.TasksOf(s.Id).Any(t => t is { State: TaskState.Running, IsOver: false, NodeId: { } node } && state.Find(node) is { State: NodeState.Ready }))
+            .ToList();
+        var needed = running.SelectMany(s => s.FileSpec.DependsOn).Select(d => d.Service).ToHashSet();
+        var next = left.FindAll(s => !needed.Contains(s.Name));
+
+        // After the rollback of one service, two may depend on each other.
+        return next.Count == 0 && running.TrueForAll(left.Contains) ? left : next;
     }
 
     private static List<ServiceId> DeriveServices(ReconcileContext context, Stack stack, StackRevision revision)
@@ -154,7 +176,7 @@ internal static class StackReconciler
     {
         var tx = context.Tx;
         var services = tx.State.ServicesOf(stack.Name).ToList();
-        foreach (var service in services.Where(s => !s.IsRemoved).TakeWhile(_ => !tx.IsFull))
+        foreach (var service in NextToStop(tx.State, stack, services.FindAll(s => !s.IsRemoved)).TakeWhile(_ => !tx.IsFull))
             tx.Put(service with { IsRemoved = true, UpdatedAt = context.Now });
         if (services.Count > 0)
             return [.. services.Select(s => s.Id)];
