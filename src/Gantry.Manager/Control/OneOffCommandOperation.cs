@@ -41,7 +41,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
 
         var own = context.Ids.NextService();
         var spec = SpecOf(service, $"{service.Name}-run-{own.Value.Shown}", request);
-        var made = tx.PutRevised(new Service(own, service.Stack, spec, ServiceOverrides.None, 0, context.Now, context.Now) { OneOffOf = service.Name }, context.Now);
+        var made = tx.PutRevised(new Service(own, service.Stack, spec, ServiceOverrides.None, 0, context.Now, context.Now) { OneOffOf = service.Name, AwaitsClient = request.AwaitsClient }, context.Now);
 
         // The exact image that the service runs, also if its tag has moved since.
         if (tx.State.FindRevision(id, service.Revision) is { } from && tx.State.FindRevision(own, made.Revision) is { } to)
@@ -62,6 +62,9 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             Probes = [],
             HostPorts = [],
             Hostname = null,
+
+            // A terminal would change line ends, and mix errors into the output.
+            Tty = false,
             MacAddress = null,
             Networks = [.. service.Container.Networks.Select(n => n with { Aliases = [], Ipv4Address = null, Ipv6Address = null, LinkLocalIps = [], MacAddress = null })],
         };

@@ -214,6 +214,7 @@ internal sealed record NodeAssignments(
     {
         StopAfter = service?.Spec.NodeLoss?.StopAfter,
         DrainFor = DrainOf(task, service),
+        AwaitsClient = service?.AwaitsClient == true,
         ImageContent = revision.ImageContent,
     };
 }

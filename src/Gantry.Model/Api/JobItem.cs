@@ -35,4 +35,5 @@ public sealed record CancelJobRunsRequest(int? Run = null);
 /// <summary>Body of <c>POST /v1/services/{service}/run-once</c>.</summary>
 /// <param name="Command">Replaces the service's command; its entrypoint stays.</param>
 /// <param name="IsOpen">Instead of the command, the container only waits, for commands by exec.</param>
-public sealed record OneOffCommandRequest(IReadOnlyList<string> Command, bool IsOpen = false);
+/// <param name="AwaitsClient">The container starts once a client has attached to it, or after 15 s without one.</param>
+public sealed record OneOffCommandRequest(IReadOnlyList<string> Command, bool IsOpen = false, bool AwaitsClient = false);

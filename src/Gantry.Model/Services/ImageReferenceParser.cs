@@ -5,7 +5,8 @@ namespace Gantry.Model.Services;
 /// <summary>Finds the registry in an image reference. Follows distribution's reference grammar.</summary>
 public static class ImageReferenceParser
 {
-    private const string DefaultHost = "docker.io";
+    /// <summary>The registry of names without a host.</summary>
+    public const string DefaultHost = "docker.io";
 
     /// <summary>
     /// The registry's host. The first part of the name is a host if it contains a dot or a port, or is localhost;
@@ -20,15 +21,16 @@ public static class ImageReferenceParser
         return first == "localhost" || first.AsSpan().IndexOfAny('.', ':') >= 0 ? first : DefaultHost;
     }
 
-    /// <summary>Whether the registry is given by an address such as 169.254.1.1, which only the network next to a machine has.</summary>
-    public static bool IsOnLinkLocalHost(string image) => AddressOf(image) is { } address && (address.IsIPv6LinkLocal || address.GetAddressBytes() is [169, 254, _, _]);
-
     /// <summary>Whether the registry is given as the machine itself, in any of the ways to write that.</summary>
     public static bool IsOnLoopbackHost(string image) => AddressOf(image) is { } address
-        ? IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)
+        ? IsLoopback(address)
         : $".{HostOf(image).Split(':')[0].TrimEnd('.')}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
 
-    private static IPAddress? AddressOf(string image)
+    /// <summary>Whether a connection to this address goes to the machine itself, as it does for 0.0.0.0 and ::.</summary>
+    public static bool IsLoopback(IPAddress address) => IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
+    /// <returns>The registry's IP address; null if it is given by a name.</returns>
+    public static IPAddress? AddressOf(string image)
     {
         var host = HostOf(image);
         var colon = host.LastIndexOf(':');

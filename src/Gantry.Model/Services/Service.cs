@@ -60,6 +60,9 @@ public sealed record Service(
     /// </summary>
     public string? OneOffOf { get; init; }
 
+    /// <summary>The container of this one command starts once a client has attached to it, so that none of its output is missed.</summary>
+    public bool AwaitsClient { get; init; }
+
     /// <summary>Round robin continues with the node after this name.</summary>
     public string? RoundRobinCursor { get; init; }
 

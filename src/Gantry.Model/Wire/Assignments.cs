@@ -66,6 +66,9 @@ public sealed record AssignedTask(
     /// <summary>For a stopping task: other nodes may still lead clients to it, because they have not applied yet that it leaves.</summary>
     public bool IsAnnounced { get; init; }
 
+    /// <inheritdoc cref="Service.AwaitsClient"/>
+    public bool AwaitsClient { get; init; }
+
     /// <summary>For a sidecar: name of the container whose namespaces or volumes it uses. Null for others.</summary>
     public string? HostContainer { get; init; }
 
@@ -84,6 +87,23 @@ public sealed record AssignedTask(
     /// created.
     /// </summary>
     public string ContainerName => NameOf(Stack, Service, Slot, Id);
+
+    /// <summary>The values of all <see cref="SwarmPlaceholderExpander.Fields"/> but the node's platform, which its engine tells.</summary>
+    /// <param name="slot">0 for a global service.</param>
+    public static Dictionary<string, string> PlaceholdersOf(TaskId id, int slot, ServiceId serviceId, string stack, string service, NodeId node, string nodeName) => new()
+    {
+        [SwarmPlaceholderExpander.ServiceId] = $"{serviceId}",
+        [SwarmPlaceholderExpander.ServiceName] = $"{stack}_{service}",
+        [SwarmPlaceholderExpander.NodeId] = $"{node}",
+        [SwarmPlaceholderExpander.NodeHostname] = nodeName,
+        [SwarmPlaceholderExpander.TaskId] = $"{id}",
+
+        // In Swarm, the task's name is also its container's.
+        [SwarmPlaceholderExpander.TaskName] = NameOf(stack, service, slot, id),
+
+        // source: swarmkit template/context.go, for global services
+        [SwarmPlaceholderExpander.TaskSlot] = slot > 0 ? $"{slot}" : $"{node}",
+    };
 
     public static string NameOf(string stack, string service, int slot, TaskId id) => slot > 0
         ? $"{stack}-{service}.{slot}.{id.ToString()[..IdLettersInNames]}"

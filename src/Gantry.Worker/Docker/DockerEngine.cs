@@ -50,11 +50,11 @@ internal sealed class DockerEngine : IEngine, IDisposable
         new EngineCallDescription("return its system information"), HttpMethod.Get, EngineApiPath.Of("info"), body: null,
         DockerJsonContext.Default.EngineInfo, ct);
 
-    public Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct)
+    public async Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct)
     {
         var call = new EngineCallDescription("log in to registry", login.Server);
-        DockerImageApi.RefuseLinkLocal(call, $"{login.Server}/");
-        return _http.SendAsync(call, HttpMethod.Post, EngineApiPath.Of("auth"), EngineRequestBody.From(login, DockerJsonContext.Default.EngineRegistryAuth), ct);
+        await RegistryAddressCheck.RunAsync(call, $"{login.Server}/", ct);
+        await _http.SendAsync(call, HttpMethod.Post, EngineApiPath.Of("auth"), EngineRequestBody.From(login, DockerJsonContext.Default.EngineRegistryAuth), ct);
     }
 
     public Task<byte[]> GetSecretAsync(string plugin, SecretProviderRequest request, CancellationToken ct) => new SecretPluginClient(_http).GetAsync(plugin, request, ct);
@@ -92,6 +92,13 @@ internal sealed class DockerExecApi(EngineHttpClient http) : IEngineExecApi
         var hijack = await http.HijackAsync(
             new EngineCallDescription("start exec", exec), EngineApiPath.Of("exec", exec, "start"),
             EngineRequestBody.From(new StartExecRequest(Detach: false, tty), DockerJsonContext.Default.StartExecRequest), ct);
+        return new ExecProcessConnection(hijack.Stream, tty, hijack.CloseSending, hijack.Stream.Broken);
+    }
+
+    public async Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct)
+    {
+        var path = EngineApiPath.Of("containers", container, "attach").With("stream", true).With("stdout", true).With("stderr", true);
+        var hijack = await http.HijackAsync(new EngineCallDescription("attach to container", container), path, body: null, ct);
         return new ExecProcessConnection(hijack.Stream, tty, hijack.CloseSending, hijack.Stream.Broken);
     }
 

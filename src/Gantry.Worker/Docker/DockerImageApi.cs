@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Gantry.Model.Services;
@@ -21,7 +23,8 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
         string image, string? platform, EngineRegistryAuth? login, [EnumeratorCancellation] CancellationToken ct)
     {
         var call = new EngineCallDescription("pull image", image);
-        var path = EngineApiPath.Of("images", "create").With("fromImage", ReferenceFor(call, image)).With("platform", platform);
+        await RegistryAddressCheck.RunAsync(call, image, ct);
+        var path = EngineApiPath.Of("images", "create").With("fromImage", ImageReferenceParser.WithTag(image)).With("platform", platform);
         await using var stream = await http.OpenAsync(
             call, HttpMethod.Post, path, EngineRequestBody.FromLogin(login), http.Deadlines.PullSilence,
             http.Deadlines.PullSilence, ct);
@@ -29,11 +32,12 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
             yield return progress;
     }
 
-    public Task<DistributionInspectResponse> InspectInRegistryAsync(string image, EngineRegistryAuth? login, CancellationToken ct)
+    public async Task<DistributionInspectResponse> InspectInRegistryAsync(string image, EngineRegistryAuth? login, CancellationToken ct)
     {
         var call = new EngineCallDescription("get the registry digest of image", image);
-        return http.SendAsync(
-            call, HttpMethod.Get, EngineApiPath.Of("distribution", ReferenceFor(call, image), "json"), EngineRequestBody.FromLogin(login), DockerJsonContext.Default.DistributionInspectResponse, ct);
+        await RegistryAddressCheck.RunAsync(call, image, ct);
+        return await http.SendAsync(
+            call, HttpMethod.Get, EngineApiPath.Of("distribution", ImageReferenceParser.WithTag(image), "json"), EngineRequestBody.FromLogin(login), DockerJsonContext.Default.DistributionInspectResponse, ct);
     }
 
     public Task RemoveAsync(string image, bool force, CancellationToken ct) => http.SendAsync(
@@ -59,19 +63,6 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
         await foreach (var line in ReadAsync(stream, call, ct))
             loaded = LoadedImage().Match(line.Text ?? "") is { Success: true } match ? match.Groups[1].Value : loaded;
         return loaded ?? throw EngineException.Refused(status: null, call, "the archive contains no image");
-    }
-
-    /// <summary>Link-local addresses belong to the machine's provider, which may hand out credentials there.</summary>
-    internal static void RefuseLinkLocal(EngineCallDescription call, string image)
-    {
-        if (ImageReferenceParser.IsOnLinkLocalHost(image))
-            throw EngineException.Refused(null, call, $"{ImageReferenceParser.HostOf(image)} is a link-local address, and Gantry does not use those as registries");
-    }
-
-    private static string ReferenceFor(EngineCallDescription call, string image)
-    {
-        RefuseLinkLocal(call, image);
-        return ImageReferenceParser.WithTag(image);
     }
 
     // source: moby image/tarexport/load.go and daemon/containerd/image_exporter.go
@@ -106,4 +97,46 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
                 : progress;
         }
     }
+}
+
+/// <summary>
+/// Keeps an image's name from making the engine send requests where its author cannot: to a link-local address, where the machine's
+/// provider may hand out credentials, or to the node's loopback under a name that does not say so. The manager decides who may use
+/// a name that does.
+/// </summary>
+internal static class RegistryAddressCheck
+{
+    private const string HostsFile = "/etc/hosts";
+
+    /// <exception cref="EngineException">The registry of the image must not be asked.</exception>
+    public static async Task RunAsync(EngineCallDescription call, string image, CancellationToken ct)
+    {
+        var registry = ImageReferenceParser.HostOf(image);
+        if (registry == ImageReferenceParser.DefaultHost || ImageReferenceParser.IsOnLoopbackHost(image))
+            return;
+        var name = registry.Split(':')[0];
+        var addresses = ImageReferenceParser.AddressOf(image) is { } given ? [given] : await ResolveAsync(name, ct);
+        if (addresses.Exists(a => a.IsIPv6LinkLocal || a.GetAddressBytes() is [169, 254, _, _]))
+            throw EngineException.Refused(null, call, $"{registry} is at a link-local address, and Gantry does not use those as registries");
+        if (addresses.Exists(ImageReferenceParser.IsLoopback) && !await HasOwnHostsEntryAsync(name, ct))
+            throw EngineException.Refused(null, call, $"{name} resolves to this node's loopback address. If the registry is there, name it localhost in the image, or give {name} a line of its own in {HostsFile}");
+    }
+
+    private static async Task<List<IPAddress>> ResolveAsync(string name, CancellationToken ct)
+    {
+        try
+        {
+            return [.. (await System.Net.Dns.GetHostAddressesAsync(name, ct)).Select(a => a.IsIPv4MappedToIPv6 ? a.MapToIPv4() : a)];
+        }
+        catch (Exception unknown) when (unknown is SocketException or ArgumentException)
+        {
+            // The engine may have a proxy that knows the name; otherwise it reports this itself.
+            return [];
+        }
+    }
+
+    // The node's administrator chose such a name, as Debian does for the machine's own. The aliases of localhost are on every machine.
+    private static async Task<bool> HasOwnHostsEntryAsync(string name, CancellationToken ct) => File.Exists(HostsFile) && (await File.ReadAllLinesAsync(HostsFile, ct))
+        .Select(line => line.Split('#')[0].Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+        .Any(names => names.Contains(name, StringComparer.OrdinalIgnoreCase) && !names.Any(n => n.Contains("localhost", StringComparison.OrdinalIgnoreCase)));
 }

@@ -117,7 +117,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     }
 
     /// <summary>Switches the connection to a raw bidirectional stream, as exec does.</summary>
-    public async Task<HijackedEngineConnection> HijackAsync(EngineCallDescription call, EngineApiPath path, EngineRequestBody body, CancellationToken ct)
+    public async Task<HijackedEngineConnection> HijackAsync(EngineCallDescription call, EngineApiPath path, EngineRequestBody? body, CancellationToken ct)
     {
         var version = await VersionAsync(ct);
         return await WithinAsync(call, deadlines.Call, async both =>

@@ -108,6 +108,9 @@ internal interface IEngineExecApi
     /// <summary>Starts the exec and attaches to it. Disposing the session detaches but does not kill the process.</summary>
     Task<ExecProcessConnection> StartAsync(string exec, bool tty, CancellationToken ct);
 
+    /// <summary>Attaches to the output of a container's own process, also before it starts. The output ends with the process, or when it cannot start.</summary>
+    Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct);
+
     /// <summary>Starts the exec without attaching to it.</summary>
     /// <exception cref="EngineException">It cannot be started; the message has the engine's reason.</exception>
     Task StartDetachedAsync(string exec, bool tty, CancellationToken ct);

@@ -45,13 +45,31 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
 
     private async Task RunAsync(WorkerStreamRequest request, ExecRequest start, Stream stream, CancellationToken ct)
     {
-        var container = request.TaskId is { } id && tasks.Find(id) is { } runner ? runner.Container?.Id : null;
-        if (container is null)
-        {
+        if (request.TaskId is not { } id || tasks.Find(id) is not { Container.Id: { } container } runner)
             await SayAsync(stream, new ExecControlMessage(Error: "The task no longer has a container on this node."), ct);
+        else
+            await (start.Attach ? AttachAsync(runner, container, stream, ct) : ExecAsync(container, start, stream, ct));
+    }
+
+    // The engine's log would not do: it replaces bytes that are not UTF-8, and drops what is too much for its files.
+    private async Task AttachAsync(TaskRunner runner, string container, Stream stream, CancellationToken ct)
+    {
+        await using var session = await node.Engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);
+        if (!runner.TryRelease())
+        {
+            await SayAsync(stream, new ExecControlMessage(Error: "The container has started before this client attached to it. Read its output with 'gantry logs'."), ct);
             return;
         }
 
+        await foreach (var output in session.OutputAsync(ct))
+            await FrameOf(output.Source, output.Bytes).WriteToAsync(stream, ct);
+        await SayAsync(stream, new ExecControlMessage(ExitCode: 0), ct);
+    }
+
+    private static ExecFrame FrameOf(OutputStreamType source, ReadOnlyMemory<byte> bytes) => new(source == OutputStreamType.StandardError ? ExecChannel.Stderr : ExecChannel.Stdout, bytes);
+
+    private async Task ExecAsync(string container, ExecRequest start, Stream stream, CancellationToken ct)
+    {
         var exec = await node.Engine.Execs.CreateAsync(container, BodyOf(start), ct);
         if (start.Detach)
         {
@@ -77,8 +95,7 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
                     continue;
                 }
 
-                var channel = output.Source == OutputStreamType.StandardError ? ExecChannel.Stderr : ExecChannel.Stdout;
-                await new ExecFrame(channel, output.Bytes).WriteToAsync(stream, ended.Token);
+                await FrameOf(output.Source, output.Bytes).WriteToAsync(stream, ended.Token);
             }
 
             var details = await node.Engine.Execs.InspectAsync(exec, ct);

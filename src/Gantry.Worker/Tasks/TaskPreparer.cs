@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gantry.Model.Faults;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -67,7 +66,7 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
         try
         {
             var (id, warnings) = await CreateAsync(task, image, ct);
-            return new PreparedContainer(id, IdentityOf(task.Image, image), warnings, turn) { ImageContent = ImageContentHash.HashOf(image) };
+            return new PreparedContainer(id, IdentityOf(task.Image, image), [.. warnings, .. UnmountedVolumesOf(image, task.Container)], turn) { ImageContent = ImageContentHash.HashOf(image) };
         }
         catch
         {
@@ -122,6 +121,13 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
             // Already done before a crash.
         }
     }
+
+    // Docker Compose hands such a volume on to the next container, so many files do not name it. A mount above it does not hold its data.
+    private static IEnumerable<string> UnmountedVolumesOf(ImageDetails image, ContainerSpec container) =>
+        from path in container.VolumesFrom is null ? image.Config?.Volumes?.Keys ?? [] : []
+        where !container.Mounts.Any(m => m.Target.TrimEnd('/') == path.TrimEnd('/'))
+        orderby path
+        select $"The image has a volume at {path}, and the service mounts nothing there: every new task starts with an empty one. To keep the data, mount a named volume at exactly this path.";
 
     private List<string> Resolvers(AssignedTask task) =>
         [.. task.Container.Networks.Select(n => node.Networks.GatewayOf(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];
@@ -197,21 +203,10 @@ internal static class TaskPlaceholderExpander
     public static async Task<IReadOnlyDictionary<string, string>> ValuesAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
     {
         var info = await engine.InfoAsync(ct);
-        return new Dictionary<string, string>
+        return new Dictionary<string, string>(AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, self.Id, self.Name))
         {
-            [SwarmPlaceholderExpander.ServiceId] = $"{task.ServiceId}",
-            [SwarmPlaceholderExpander.ServiceName] = $"{task.Stack}_{task.Service}",
-            [SwarmPlaceholderExpander.NodeId] = $"{self.Id}",
-            [SwarmPlaceholderExpander.NodeHostname] = self.Name,
             [SwarmPlaceholderExpander.NodeOs] = info.OsType ?? "",
             [SwarmPlaceholderExpander.NodeArchitecture] = info.Architecture ?? "",
-            [SwarmPlaceholderExpander.TaskId] = $"{task.Id}",
-
-            // In Swarm, the task's name is also its container's.
-            [SwarmPlaceholderExpander.TaskName] = task.ContainerName,
-
-            // source: swarmkit template/context.go, for global services
-            [SwarmPlaceholderExpander.TaskSlot] = task.Slot > 0 ? task.Slot.ToString(CultureInfo.InvariantCulture) : $"{self.Id}",
         };
     }
 }

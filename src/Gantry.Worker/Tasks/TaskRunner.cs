@@ -21,6 +21,7 @@ internal sealed partial class TaskRunner(
     private readonly ConnectionDrainer _drain = new(node, time);
     private readonly LifecycleHookRunner _hooks = new(node, time);
     private readonly TaskProbeMonitor _probes = new(node.Probes, time, isAdopted: container is { Phase: ContainerPhase.Running });
+    private readonly ClientAttachGate _client = new(time);
     private volatile AssignedTask _wanted = task;
     private volatile bool _isStale = container is not null and not { Phase: ContainerPhase.Created };
     private volatile bool _isProcessUnsure;
@@ -60,6 +61,9 @@ internal sealed partial class TaskRunner(
             _preparing?.Cancel();
         _wake.Signal();
     }
+
+    /// <inheritdoc cref="ClientAttachGate.TryOpen"/>
+    public bool TryRelease() => _client.TryOpen(_wake.Signal);
 
     /// <summary>Tells the runner that the container has changed.</summary>
     public void Nudge()
@@ -101,7 +105,7 @@ internal sealed partial class TaskRunner(
                 while (await AdvanceAsync(turn: null, ct))
                     retry = FirstRetry;
                 if (!IsFinished)
-                    await _wake.TakeAsync(ct);
+                    await (_client.IsHolding ? _wake.TakeAsync(FirstRetry, time, ct) : _wake.TakeAsync(ct));
             }
             catch (OperationCanceledException) when (ct.IsCancellationRequested)
             {
@@ -133,7 +137,7 @@ internal sealed partial class TaskRunner(
             await InspectAsync(ct);
         await _probes.FollowAsync(_wanted, _container, _wake.Signal, ct);
 
-        switch (TaskRunnerStep.Next(_wanted.Desired, _observed.State, _container))
+        switch (TaskRunnerStep.Next(_client.DesiredOf(_wanted, _container), _observed.State, _container))
         {
             case TaskRunnerStep.Prepare:
                 using (var made = await PrepareAsync(ct))

@@ -12,6 +12,13 @@ internal sealed class WakeSignal
 
     public async Task TakeAsync(CancellationToken ct) => await _wake.Reader.ReadAsync(ct);
 
+    /// <summary>Waits for a signal and consumes it, but not longer than <paramref name="most"/>.</summary>
+    public async Task TakeAsync(TimeSpan most, TimeProvider time, CancellationToken ct)
+    {
+        await WaitAsync(most, time, ct);
+        _wake.Reader.TryRead(out _);
+    }
+
     /// <summary>Waits for a signal, without consuming it, until the timeout or the end of the process.</summary>
     public async Task WaitAsync(TimeSpan most, TimeProvider time, CancellationToken ct)
     {

@@ -22,7 +22,7 @@ internal static class RunCommand
             .Does(parts, async (session, ct) =>
             {
                 var exec = RequestOf(session, session.Get(words), session.Get(interactive), session.Get(tty), session.Get(detach));
-                var request = new OneOffCommandRequest(exec is null ? session.Get(words) : [], exec is not null);
+                var request = new OneOffCommandRequest(exec is null ? session.Get(words) : [], exec is not null, AwaitsClient: exec is null && !session.Get(detach));
                 var run = await session.Api.CallAsync(
                     ApiRequest.Post(ApiPathBuilder.Of("services", session.Get(service), "run-once"), request, ApiJsonContext.Default.OneOffCommandRequest), ApiJsonContext.Default.JobRun, ct);
                 if (!session.Get(detach))
@@ -55,11 +55,16 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
     {
         try
         {
-            var task = await StartedAsync(ct);
+            var task = await UntilAsync(t => t.State >= (exec is null ? TaskState.Ready : TaskState.Running), ct);
             if (exec is not null)
-                return await new ExecSession(session.Api, session.Environment, exec).RunAsync(task.ToString(), ct);
-            await new LogReader(session, new LogQuery(Follow: true, null, null, null), new LogOutputOptions(ShowsTime: false, ShowsTask: false, IsRaw: false, IsJson: false)).RunAsync(task.ToString(), isOfTask: true, ct);
-            var ended = await session.Api.GetAsync(ApiPathBuilder.Of("tasks", task.ToString()), ApiJsonContext.Default.TaskItem, ct);
+                return await new ExecSession(session.Api, session.Environment, exec).RunAsync($"{task.Id}", ct);
+
+            // A worker of an earlier release does not wait for us.
+            if (task.Observed.State == TaskState.Ready)
+                await new ExecSession(session.Api, session.Environment, new ExecRequest([]) { Attach = true }).RunAsync($"{task.Id}", ct);
+            else
+                await new LogReader(session, new LogQuery(Follow: true, null, null, null), new LogOutputOptions(ShowsTime: false, ShowsTask: false, IsRaw: false, IsJson: false)).RunAsync($"{task.Id}", isOfTask: true, ct);
+            var ended = await UntilAsync(t => t.State.IsTerminal(), ct);
             return ended.Observed.ExitCode ?? throw Failed(ended);
         }
         finally
@@ -70,7 +75,8 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
         }
     }
 
-    private async Task<Model.Ids.TaskId> StartedAsync(CancellationToken ct)
+    /// <exception cref="CliException">The task has ended without having started.</exception>
+    private async Task<TaskItem> UntilAsync(Func<ObservedTaskStatus, bool> isReached, CancellationToken ct)
     {
         var said = TaskStatusMessages.NoNodeYet;
         var path = ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("service", run.ServiceId.ToString()));
@@ -78,15 +84,15 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
         {
             if (Read(item.EventType, item.Data) is not { } task)
                 continue;
-            if (task.Observed.StartedAt is not null || task.Observed.State is TaskState.Running)
-                return task.Id;
-            if (task.Observed.State.IsTerminal())
+            if (task.Observed.StartedAt is null && task.Observed.State.IsTerminal())
                 throw Failed(task);
+            if (isReached(task.Observed))
+                return task;
             if (task.Observed is { State: TaskState.Pending, Message: var message } && message != said)
                 session.Printer.Note($"{task.Name}: {said = message}");
         }
 
-        throw new CliException(ExitCode.ExecFailed, $"The server closed the event stream before {run.Name} started.", $"Check its state with: gantry job history {run.Stack}_{run.Service}");
+        throw new CliException(ExitCode.ExecFailed, $"The server closed the event stream before {run.Name} ended.", $"Check its state with: gantry job history {run.Stack}_{run.Service}");
     }
 
     private static CliException Failed(TaskItem task) => new(ExitCode.ExecFailed, $"{task.Name} failed: {task.Observed.Reason}");

@@ -1,4 +1,5 @@
 using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
@@ -26,6 +27,27 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
         var events = (await RunAsync(ct, "events", "--filter", "type=task.engine_warned")).Expect(0).Output;
         Assert.Single(events.Split('\n'), line => line.Contains($"{stack}_main", StringComparison.Ordinal));
         await RunAsync(ct, "stack", "rm", stack, "--yes");
+    }
+
+    /// <summary>moby#37517.</summary>
+    [Fact]
+    public async Task A_volume_of_the_image_whose_data_no_task_would_find_again_is_named()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var stack = RandomStack.Named("volume");
+        await HostTool.RunAsync(ct, "docker", "create", "--name", stack, "busybox:1.36");
+        await HostTool.RunAsync(ct, "docker", "commit", "--change", "VOLUME /var/db/data /kept", stack, $"{stack}:1");
+        await HostTool.RunAsync(ct, "docker", "rm", stack);
+        await File.WriteAllTextAsync(
+            Path.Combine(_server.Folder, "compose.yaml"),
+            $"services: {{db: {{image: '{stack}:1', init: true, command: sleep 100000, volumes: ['above:/var/db', 'kept:/kept']}}}}\nvolumes: {{above: {{}}, kept: {{}}}}\n",
+            ct);
+
+        var deployed = await RunAsync(ct, "deploy", stack, "--yes");
+
+        await RunAsync(ct, "stack", "rm", stack, "--yes", "--volumes");
+        await HostTool.TryRunAsync(ct, "docker", "image", "rm", $"{stack}:1");
+        Assert.Contains(" /var/db/data,", Assert.Single(deployed.Expect(0).Errors.Split('\n'), line => line.Contains("has a volume", StringComparison.Ordinal)), StringComparison.Ordinal);
     }
 
     private Task<CommandOutcome> RunAsync(CancellationToken ct, params string[] args) =>

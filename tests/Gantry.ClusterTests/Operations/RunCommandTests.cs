@@ -1,4 +1,5 @@
 using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
@@ -42,6 +43,18 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
 
         var web = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
         Assert.Equal(["hello", "t0ken" + web.Id[..12]], ended.Output.Trim().Split('\n'));
+    }
+
+    /// <summary>compose#2972. More than the engine keeps in its log.</summary>
+    [Fact]
+    public async Task Its_output_is_passed_on_byte_for_byte()
+    {
+        var file = Path.Combine(_home.FullName, "backup");
+
+        var sums = await HostTool.RunAsync(
+            Ct, "sh", "-c", $"\"$0\" --host unix://{shared.Process.SocketPath} run {_stack}_web sh -c 'head -c 40000000 /dev/urandom | tee /copy; md5sum </copy >&2' 2>&1 >{file}; md5sum <{file}", GantryBinary.Path);
+
+        Assert.Matches(@"\A([0-9a-f]{32})  -\n\1  -\z", sums);
     }
 
     [Fact]

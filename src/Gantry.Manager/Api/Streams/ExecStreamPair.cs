@@ -34,7 +34,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     return;
                 if (message.WrittenCount == 0)
                     continue;
-                if (type == WebSocketMessageType.Text && JsonSerializer.Deserialize(message.WrittenSpan, ApiJsonContext.Default.ExecControlMessage) is { Start: { } start })
+                if (type == WebSocketMessageType.Text && JsonSerializer.Deserialize(message.WrittenSpan, ApiJsonContext.Default.ExecControlMessage) is { Start: { Attach: false } start })
                     await starting(start);
                 var frame = type == WebSocketMessageType.Text
                     ? new ExecFrame(ExecChannel.Control, message.WrittenMemory)
@@ -189,7 +189,7 @@ internal sealed class ExecBridge(ControlApiDependencies api)
         var task = state.TaskNamed(http.RouteText("task"));
         if (state.FindRevision(task.ServiceId, task.Revision) is { } revision)
             http.RefuseUse(StackHostPrivilegeDetector.Of(state, task.Stack, task.Service, revision.Container));
-        return task is { NodeId: not null, State: TaskState.Running }
+        return task is { NodeId: not null, State: TaskState.Running } || (task.State == TaskState.Ready && state.Find(task.ServiceId) is { AwaitsClient: true })
             ? task
             : throw ApiProblemFactory.Refused($"Cannot run a command in {TaskItemMapper.NameOf(state, task)}, because it is {task.StateWord}, not running. Run 'gantry explain' to see why.");
     }

@@ -47,6 +47,23 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         Assert.Equal(TaskState.Running, (await _worker.SaysAsync(task, o => o.IsPaused)).State);
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 15)]
+    public async Task The_container_of_one_command_starts_when_its_client_is_attached_or_does_not_come(bool comes, int after)
+    {
+        var task = _worker.NewTask() with { AwaitsClient = true };
+        var since = _worker.Time.GetUtcNow();
+        var runner = _worker.Run(task);
+        await _worker.ReachesAsync(task, TaskState.Ready);
+
+        Assert.Equal(comes, comes && runner.TryRelease());
+        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
+
+        Assert.InRange((_worker.Time.GetUtcNow() - since).TotalSeconds, after, after + 10);
+        Assert.False(runner.TryRelease());
+    }
+
     /// <summary>S24, S25 and S55: the worker asks again.</summary>
     [Theory]
     [InlineData(null, true)]

@@ -43,6 +43,9 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
         }
     }
 
+    public Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct) =>
+        throw new NotSupportedException("Simulated containers have no process to attach to.");
+
     public async Task StartDetachedAsync(string exec, bool tty, CancellationToken ct) =>
         await (await StartAsync(exec, tty, ct)).DisposeAsync();
 

@@ -1,0 +1,41 @@
+using System.Net;
+using System.Security.Cryptography;
+using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
+
+namespace Gantry.ClusterTests.Operations;
+
+/// <summary>S31: a registry's name is judged by the address that it has on the node.</summary>
+public sealed class RegistryAddressTests(LocalEngine engine)
+{
+    private const int DeploymentFailed = 4;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_name_for_loopback_or_link_local_is_no_registry_unless_the_nodes_administrator_chose_it()
+    {
+        var resolver = new IPAddress([127, .. RandomNumberGenerator.GetBytes(2), 153]);
+        await using var names = new OneNameServer(resolver, "registry.test", IPAddress.Loopback);
+        var files = Directory.CreateTempSubdirectory("gc-names-");
+        await File.WriteAllTextAsync(Path.Combine(files.FullName, "resolv.conf"), $"nameserver {resolver}\n", Ct);
+        await File.WriteAllTextAsync(Path.Combine(files.FullName, "hosts"), "127.0.0.1 localhost alias.test\n127.0.0.1\tchosen.test # no localhost\n169.254.1.1 provider.test\n", Ct);
+        string[] withTheseFiles = ["unshare", "--mount", "sh", "-ec", $"for file in resolv.conf hosts; do mount --bind {files.FullName}/$file /etc/$file; done; exec \"$@\"", "sh"];
+        await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath) { Tracer = withTheseFiles }, Ct);
+        await server.UntilItsNodeIsReadyAsync(Ct);
+        var command = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}", Input = "a password" };
+
+        Assert.Contains("resolves to this node's loopback", await LoginAsync("registry.test"), StringComparison.Ordinal);
+        Assert.Contains("resolves to this node's loopback", await LoginAsync("alias.test"), StringComparison.Ordinal);
+        Assert.Contains("link-local", await LoginAsync("provider.test"), StringComparison.Ordinal);
+        Assert.Contains("https://chosen.test:5000/v2/", await LoginAsync("chosen.test"), StringComparison.Ordinal);
+
+        var compose = Path.Combine(files.FullName, "compose.yaml");
+        await File.WriteAllTextAsync(compose, "services: {web: {image: 'registry.test:5000/app:1'}}", Ct);
+        var deploy = (await command.RunAsync(Ct, "deploy", RandomStack.Named("names"), "-f", compose, "--yes")).Expect(DeploymentFailed);
+        Assert.Contains("resolves to this node's loopback", deploy.Output + deploy.Errors, StringComparison.Ordinal);
+        files.Delete(recursive: true);
+
+        async Task<string> LoginAsync(string name) => (await command.RunAsync(Ct, "registry", "login", $"{name}:5000", "-u", "ana", "--password-stdin")).Errors;
+    }
+}
