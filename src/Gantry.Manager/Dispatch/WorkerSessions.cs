@@ -4,6 +4,7 @@ using System.Text;
 using Gantry.Manager.Security;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
@@ -219,11 +220,12 @@ internal sealed class WorkerSessions(
         return new WorkerConnectionException(refusal) { IsRefused = true, IsOnRecord = true };
     }
 
-    // A node that is not connected cannot be waited for: it may be gone for good.
+    // A node keeps its rules while its worker reconnects or restarts. One that is down cannot be waited for: it may be gone for good.
     private bool IsEverywhere(long revision)
     {
         var shared = Shared();
-        return _lines.All(l => l.Value.Feed.HasApplied(shared, revision));
+        return shared.State.Nodes.All(node => node.State is NodeState.Down or NodeState.Incompatible
+            || (_lines.TryGetValue(node.Id, out var line) ? line.Feed.HasApplied(shared, revision) : node.State is NodeState.Unknown));
     }
 
     /// <summary>The shared assignments for the newest snapshot, computed by the first session that needs them.</summary>

@@ -50,6 +50,7 @@ internal sealed class NetworkServiceAddresses
             var answer = new ServiceNetworkEndpoints(service.Stack, service.Name, names.Unless(same?.Aliases), addresses.On(network))
             {
                 Ipv6Replicas = addresses.Ipv6On(network),
+                Hostnames = addresses.HostnamesOn(network),
                 VirtualAddress = service.VirtualAddresses.GetValueOrDefault(network),
                 Ports = ports.Unless(same?.Ports),
             };
@@ -97,9 +98,9 @@ internal sealed class ServiceTaskAddresses
     private readonly object? _tasks;
     private readonly IReadOnlyDictionary<NodeId, string> _heard;
     private readonly int? _serving;
-    private readonly Dictionary<(string Network, bool IsIpv6), IReadOnlyList<ReplicaAddress>> _networks;
+    private readonly Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> _networks;
 
-    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, string> heard, Dictionary<(string Network, bool IsIpv6), IReadOnlyList<ReplicaAddress>> networks)
+    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, string> heard, Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> networks)
     {
         _tasks = tasks;
         _serving = serving;
@@ -115,35 +116,73 @@ internal sealed class ServiceTaskAddresses
         if (before is not null && ReferenceEquals(before._tasks, tasks) && before._serving == serving && ReferenceEquals(before._heard, heard))
             return before;
 
-        var networks = new Dictionary<(string Network, bool IsIpv6), List<ReplicaAddress>>();
+        var networks = new Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>>();
         foreach (var task in ServiceTask.Serving(state.TasksOf(service), serving))
         {
             if (task.NodeId is { } node && heard.TryGetValue(node, out var name))
                 Add(networks, task, name);
         }
 
+        if (state.Find(service)?.FileSpec.Container.Hostname is not null)
+            AddHostnames(networks, state, service, heard);
         return new ServiceTaskAddresses(tasks, serving, heard, networks.ToDictionary(n => n.Key, n => n.Value.Unless(before?._networks.GetValueOrDefault(n.Key))));
     }
 
-    private static void Add(Dictionary<(string Network, bool IsIpv6), List<ReplicaAddress>> networks, ServiceTask task, string node)
+    private static void Add(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, ServiceTask task, string node)
     {
         foreach (var address in task.Observed.Addresses)
         {
-            var key = (address.Network, NetworkSubnetCalculator.IsIpv6(address.Address));
-            if (!networks.TryGetValue(key, out var replicas))
-                networks[key] = replicas = [];
-            replicas.Add(ReplicaOf(task, node, address));
+            var kind = NetworkSubnetCalculator.IsIpv6(address.Address) ? AddressKind.Ipv6 : AddressKind.Ipv4;
+            Add(networks, (address.Network, kind), ReplicaOf(task, node, address));
         }
     }
 
+    private static void Add(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, (string Network, AddressKind Kind) key, ReplicaAddress replica)
+    {
+        if (!networks.TryGetValue(key, out var replicas))
+            networks[key] = replicas = [];
+        replicas.Add(replica);
+    }
+
+    // As with the engine on one machine, also before they are ready: members of a cluster must find each other to become so.
+    private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, string> heard)
+    {
+        var named =
+            from task in state.TasksOf(service)
+            where task is { IsLive: true, State: TaskState.Running, NodeId: { } node } && heard.ContainsKey(node)
+            group task by HostnameOf(state, task, heard) into same
+            where Uri.CheckHostName(same.Key) == UriHostNameType.Dns
+            from task in same.Any(t => t.IsInService) ? same.Where(t => t.IsInService) : same
+            from address in task.Observed.Addresses
+            where !NetworkSubnetCalculator.IsIpv6(address.Address)
+            select (address.Network, Replica: new ReplicaAddress(same.Key, address.Address));
+        foreach (var (network, replica) in named)
+            Add(networks, (network, AddressKind.Hostname), replica);
+    }
+
+    private static string HostnameOf(Snapshot state, ServiceTask task, IReadOnlyDictionary<NodeId, string> nodes) =>
+        task.NodeId is { } node && state.FindRevision(task.ServiceId, task.Revision)?.Container.Hostname is { } template
+            ? SwarmPlaceholderExpander.Fill(template, AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, node, nodes[node]))
+            : "";
+
     /// <summary>Ordered by slot, or by node for a global service.</summary>
-    public IReadOnlyList<ReplicaAddress> On(string network) => _networks.GetValueOrDefault((network, false)) ?? None;
+    public IReadOnlyList<ReplicaAddress> On(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv4)) ?? None;
 
     /// <returns>Null if they have none.</returns>
-    public IReadOnlyList<ReplicaAddress>? Ipv6On(string network) => _networks.GetValueOrDefault((network, true));
+    public IReadOnlyList<ReplicaAddress>? Ipv6On(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv6));
+
+    /// <inheritdoc cref="ServiceNetworkEndpoints.Hostnames"/>
+    public IReadOnlyList<ReplicaAddress>? HostnamesOn(string network) => _networks.GetValueOrDefault((network, AddressKind.Hostname));
 
     private static ReplicaAddress ReplicaOf(ServiceTask task, string node, TaskAddress address) =>
         new(task.Slot > 0 ? $"{task.Slot}" : node, address.Address);
+
+    private enum AddressKind
+    {
+        Ipv4,
+        Ipv6,
+        Hostname,
+    }
 }
 
 /// <summary>A service on a network, with its further names there.</summary>

@@ -120,6 +120,10 @@ public sealed record ServiceNetworkEndpoints(
     [JsonConverter(typeof(ReplicaAddressesConverter))]
     public IReadOnlyList<ReplicaAddress>? Ipv6Replicas { get; init; }
 
+    /// <summary>The running containers by their <c>hostname</c>, which stands in place of the slot; ready or not, and IPv4 alone. Null: they have none.</summary>
+    [JsonConverter(typeof(ReplicaAddressesConverter))]
+    public IReadOnlyList<ReplicaAddress>? Hostnames { get; init; }
+
     /// <summary>The ports on which the containers are known to listen.</summary>
     public IReadOnlyList<ContainerPort> Ports { get; init => field = value ?? []; } = [];
 

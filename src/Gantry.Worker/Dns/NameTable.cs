@@ -149,6 +149,9 @@ internal sealed record DnsServiceEntry(
 
     public IReadOnlyList<ContainerPort> Ports { get; init; } = [];
 
+    /// <summary>Its running containers, ready or not, each with its <c>hostname</c> in place of the slot.</summary>
+    public IReadOnlyList<DnsReplicaAddress> Hostnames { get; init; } = [];
+
     public string FullName => $"{Stack}_{Name}";
 }
 
@@ -201,6 +204,9 @@ internal sealed class NetworkNameIndex
             foreach (var target in replicas.Concat(targets).Where(t => DnsNameEncoder.Fits(t.HostName)))
                 _owners.TryAdd(target.Address, target.HostName);
         }
+
+        foreach (var service in network.Services)
+            AddHostnames(service);
     }
 
     /// <summary>The same names with their IPv6 addresses; null if the network has none.</summary>
@@ -219,6 +225,16 @@ internal sealed class NetworkNameIndex
     public IReadOnlyList<NameTarget>? FindIn(string stack, string name) => _shortByStack.GetValueOrDefault(stack)?.GetValueOrDefault(name);
 
     public string? NameOf(IPAddress address) => _owners.GetValueOrDefault(address) ?? Ipv6?.NameOf(address);
+
+    // After all other names: `hostname: db` on the service db must not lead to replicas that are not ready.
+    private void AddHostnames(DnsServiceEntry service)
+    {
+        foreach (var same in service.Hostnames.GroupBy(h => h.Slot, h => new NameTarget(service, null, h.Address)).Where(h => !_full.ContainsKey(h.Key)))
+        {
+            _short.TryAdd(same.Key, [.. same]);
+            _shortByStack[service.Stack].TryAdd(same.Key, [.. same]);
+        }
+    }
 
     private static void AddForms(Dictionary<string, List<NameTarget>> names, string name, List<NameTarget> targets, List<NameTarget> replicas)
     {

@@ -62,7 +62,7 @@ internal sealed record StoredServiceDiscoveryState(
                 throw new FormatException($"'{subnet}' is not a valid subnet of network {network.Spec.Name}.");
             if (network.Gateway is { } gateway)
                 Address(gateway);
-            foreach (var replica in (network.Services ?? []).SelectMany(s => s.Replicas.Concat(s.Ipv6Replicas ?? [])))
+            foreach (var replica in (network.Services ?? []).SelectMany(s => s.Replicas.Concat(s.Ipv6Replicas ?? []).Concat(s.Hostnames ?? [])))
                 Address(replica.Address);
         }
 

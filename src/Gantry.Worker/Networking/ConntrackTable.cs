@@ -77,6 +77,20 @@ internal static class ConntrackTable
         return isConnecting;
     }
 
+    /// <summary>Whether a client that our rules led to one of the containers waits for its first answer. False if the kernel does not tell.</summary>
+    public static bool IsAnyConnecting(IReadOnlySet<IPAddress> containers)
+    {
+        try
+        {
+            using var socket = Open();
+            return List(socket, flow => flow is { IsRouted: true, IsUnanswered: true } && containers.Contains(flow.Answering.Address)).Count > 0;
+        }
+        catch (Exception silent) when (silent is SocketException or NetworkingException)
+        {
+            return false;
+        }
+    }
+
     private static List<NetworkFlow> List(Socket socket, Predicate<NetworkFlow> isWanted)
     {
         var flows = new List<NetworkFlow>();

@@ -116,7 +116,7 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
     public IEnumerable<IPAddress> Proxied() => Remote.SelectMany(r => r.Block.Split(hostBits: 0)).Select(one => one.BaseAddress).Concat(Virtual.Select(v => v.Address));
 
     public IEnumerable<string> Translations() =>
-        Virtual.Where(v => v.Backends.Count > 0).Select(v => $"ip6 daddr {v.Address} ip6 saddr {Subnet} {NftablesScriptBuilder.SetVirtualMark} {v.Translation}");
+        Virtual.SelectMany(v => v.Translations, (v, translation) => $"ip6 daddr {v.Address} ip6 saddr {Subnet} {NftablesScriptBuilder.SetVirtualMark} {translation}");
 
     // Dropped, not rejected: a container's address is known only once it runs, and its first packet is sent again.
     public IEnumerable<string> Closing()

@@ -8,6 +8,10 @@ namespace Gantry.Worker.Networking;
 /// <summary>
 /// Builds the nftables script that replaces one table with a set of routes, in one transaction. Pure; equal sets give
 /// equal scripts, whatever their order.
+/// <para>
+/// A packet that is inside the old rules at that moment finds their maps empty, though not their sets
+/// (findings/nftables-replace-empties-maps.sh). So every rule with a map is followed by one that does without.
+/// </para>
 /// </summary>
 internal static class NftablesScriptBuilder
 {
@@ -32,7 +36,7 @@ internal static class NftablesScriptBuilder
         var routes = Ranges(Ordered(wanted.Routes));
         var script = new StringBuilder();
 
-        // Adding the table first allows deleting it even if it did not exist. No packet sees a state in between.
+        // Adding the table first allows deleting it even if it did not exist.
         Line(script, $"add table ip {table}");
         Line(script, $"delete table ip {table}");
         Line(script, $"table ip {table} {{");
@@ -50,6 +54,9 @@ internal static class NftablesScriptBuilder
         Line(script, "}");
         return script.ToString();
     }
+
+    /// <summary>An expression that gives each new connection the next of the values.</summary>
+    public static string InTurn(IReadOnlyList<string> values) => $"numgen inc mod {values.Count} map {{ {string.Join(", ", values.Select((value, i) => $"{i} : {value}"))} }}";
 
     // A route for a single address must come before the route of the same port for all addresses.
     private static List<PortRoute> Ordered(IReadOnlyList<PortRoute> routes)
@@ -159,23 +166,22 @@ internal static class NftablesScriptBuilder
         // Containers send DNS queries to port 53 of the gateway. A stack that publishes port 53 must not block them.
         Line(script, $"    ip daddr @container_subnets meta l4proto {{ tcp, udp }} th dport {DnsPort} return");
         foreach (var (route, last) in routes)
-            Line(script, $"    {Match(route, last)} {Action(route, isRange: last > route.Port)}");
+        {
+            foreach (var action in Actions(route, isRange: last > route.Port))
+                Line(script, $"    {Match(route, last)} {action}");
+        }
+
         Line(script, "  }");
     }
 
-    private static string Action(PortRoute route, bool isRange)
+    private static IEnumerable<string> Actions(PortRoute route, bool isRange)
     {
-        // Must not fall through: a route of the same port for all addresses would match.
-        if (route.Backends.Count == 0)
-            return "return";
+        var backends = route.Backends.Distinct().OrderBy(b => b.Address.ToString(), StringComparer.Ordinal).ThenBy(b => b.Port).ToList();
+        if (backends.Count > 1)
+            yield return $"{SetMark} dnat ip to {InTurn([.. backends.Select(b => isRange ? $"{b.Address}" : $"{b.Address} . {b.Port}")])}";
 
-        var backends = route.Backends.Distinct()
-            .OrderBy(b => b.Address.ToString(), StringComparer.Ordinal)
-            .ThenBy(b => b.Port)
-            .Select((b, i) => isRange ? $"{i} : {b.Address}" : $"{i} : {b.Address} . {b.Port}")
-            .ToList();
-        return $"{SetMark} "
-            + $"dnat ip to numgen inc mod {backends.Count} map {{ {string.Join(", ", backends)} }}";
+        // Without backends it must not fall through: a route of the same port for all addresses would match.
+        yield return backends is [var first, ..] ? $"{SetMark} dnat ip to {(isRange ? $"{first.Address}" : $"{first}")}" : "return";
     }
 
     // Ten before the engine's own chains (-100 and 100): a port is either ours or the engine's, and ours is checked
@@ -185,13 +191,13 @@ internal static class NftablesScriptBuilder
         Line(script, "  chain prerouting {");
         Line(script, "    type nat hook prerouting priority -110; policy accept;");
         if (wanted.Virtual.All.Count > 0)
-            Line(script, "    ip saddr . ip daddr @virtual_callers ip daddr vmap @virtual_services");
+            Line(script, "    ip saddr . ip daddr @virtual_callers jump virtual");
         Line(script, "    fib daddr type local jump ports");
         Line(script, "  }");
         Line(script, "  chain output {");
         Line(script, "    type nat hook output priority -110; policy accept;");
         if (wanted.Virtual.All.Count > 0)
-            Line(script, "    ip daddr vmap @virtual_services");
+            Line(script, "    ip daddr @virtual_addresses jump virtual");
         Line(script, "    fib daddr type local jump ports");
         Line(script, "  }");
 

@@ -1,4 +1,6 @@
+using System.Net;
 using Gantry.Model.Tasks;
+using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Worker.Networking;
 
@@ -24,5 +26,39 @@ internal sealed class PublishedBackendAddresses
             return;
         _addresses = addresses;
         _changed.Raise();
+    }
+}
+
+/// <summary>
+/// The containers on other nodes that this node's rules led to until a moment ago. Their own node cannot see a client whose first
+/// packet is still on its way, or was lost and will be sent again; this one can. Not for concurrent use.
+/// </summary>
+internal sealed class LeavingBackends(TimeProvider time)
+{
+    public static readonly TimeSpan CheckPeriod = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>TCP repeats a first packet after 1, 3 and 7 s at the latest. A container that was killed never answers.</summary>
+    private static readonly TimeSpan LongestConnect = TimeSpan.FromSeconds(8);
+
+    private readonly Dictionary<IPAddress, long> _leftAt = [];
+    private HashSet<IPAddress> _current = [];
+
+    /// <param name="rules">What the kernel has now.</param>
+    public void Follow(DesiredNftablesRuleset rules, AppliedMeshConfig? mesh)
+    {
+        HashSet<IPAddress> remote = mesh is null ? [] : [.. rules.Backends.Where(mesh.Reaches)];
+        foreach (var left in _current.Except(remote))
+            _leftAt[left] = time.GetTimestamp();
+        _current = remote;
+    }
+
+    /// <summary>Reads all flows of the kernel, but only shortly after a container has left.</summary>
+    public bool HaveClientsConnecting()
+    {
+        var recent = _leftAt.Where(left => time.GetElapsedTime(left.Value) < LongestConnect).Select(left => left.Key).ToHashSet();
+        if (recent.Count > 0 && ConntrackTable.IsAnyConnecting(recent))
+            return true;
+        _leftAt.Clear();
+        return false;
     }
 }

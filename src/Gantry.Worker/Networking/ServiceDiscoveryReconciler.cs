@@ -37,6 +37,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private volatile IReadOnlyList<ConflictingPort>? _held;
     private readonly ChangeSignal _heldChanged = new();
     private readonly ChangeSignal _applied = new();
+    private readonly LeavingBackends _leaving = new(time);
     private long _version;
     private long _appliedVersion;
 
@@ -136,6 +137,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await using var ipv6 = new Ipv6PortForwarder(log);
+        await using var recheck = time.CreateTimer(_ => _changed.Writer.TryWrite(true), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
         // Rules outlive the process: until the manager sends an update, those of the previous process are right.
         await _changed.Reader.WaitToReadAsync(stoppingToken);
@@ -150,7 +152,10 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 await ApplyAsync(known, isDue, ipv6, stoppingToken);
 
                 // Also when it failed: nobody can wait for a node that cannot follow.
-                AcknowledgeApplied(known, version);
+                if (_leaving.HaveClientsConnecting())
+                    recheck.Change(LeavingBackends.CheckPeriod, Timeout.InfiniteTimeSpan);
+                else
+                    AcknowledgeApplied(known, version);
             }
 
             isDue = await WaitAsync(stoppingToken);
@@ -190,6 +195,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 await ports.FollowAsync(reading.Routes, ct);
             else if (await ports.ApplyAsync(reading.Routes, ct) == PortRouteApplyResult.Repaired)
                 RepairedAt = time.GetUtcNow();
+            _leaving.Follow(reading.Routes, _mesh);
             _ours = reading.Routes.Routes.Select(r => r.Key).ToHashSet();
             ipv6.Listen(_ours.Where(port => port is { HostIp: null, Protocol: PortProtocol.Tcp }).Select(port => port.Port).ToHashSet());
             published.Set(reading.Routes.Backends.Select(b => $"{b}").Except(AddressesWithout(reading.Held, known.Routes)).ToHashSet());

@@ -40,7 +40,7 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
         {
             script.Append($"  chain {ChainOf(service)} {{\n");
             if (service.Backends.Count > 0)
-                script.Append($"    {mark} {service.Translation}\n");
+                script.Append($"    {mark} {service.Translations.First()}\n");
             script.Append("  }\n");
         }
 
@@ -49,14 +49,22 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
                 type ipv4_addr : verdict
                 elements = { {{string.Join(", ", All.Select(s => $"{s.Address} : jump {ChainOf(s)}"))}} }
               }
+              chain virtual {
+                ip daddr vmap @virtual_services
+                {{string.Join("\n    ", All.Where(s => s.Backends.Count > 0).Select(s => $"ip daddr {s.Address} {mark} {s.Translations.Last()}"))}}
+              }
+              set virtual_addresses {
+                type ipv4_addr
+                elements = { {{string.Join(", ", All.Select(s => s.Address))}} }
+              }
               set virtual_callers {
                 type ipv4_addr . ipv4_addr; flags interval
                 elements = { {{string.Join(", ", Callers.Select(c => $"{c.From} . {c.To}"))}} }
               }
               chain unserved {
                 type filter hook forward priority -20; policy accept;
-                ip daddr { {{string.Join(", ", All.Select(s => s.Address))}} } meta l4proto tcp reject with tcp reset
-                ip daddr { {{string.Join(", ", All.Select(s => s.Address))}} } reject
+                ip daddr @virtual_addresses meta l4proto tcp reject with tcp reset
+                ip daddr @virtual_addresses reject
               }
 
             """);
@@ -74,8 +82,12 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
 /// <param name="Backends">Replicas in service that this node can reach.</param>
 internal sealed record ServiceVirtualAddress(IPAddress Address, IReadOnlyList<IPAddress> Backends)
 {
-    /// <summary>The nftables statement that leads to each backend in turn. There must be one.</summary>
-    public string Translation => $"dnat to numgen inc mod {Backends.Count} map {{ {string.Join(", ", Backends.Select((b, i) => $"{i} : {b}"))} }}";
+    /// <summary>The nftables statements that lead a connection to a replica: to each in turn, and last without a map (see <see cref="NftablesScriptBuilder"/>).</summary>
+    public IEnumerable<string> Translations =>
+    [
+        .. Backends.Count > 1 ? [$"dnat to {NftablesScriptBuilder.InTurn([.. Backends.Select(b => $"{b}")])}"] : Array.Empty<string>(),
+        .. Backends.Take(1).Select(first => $"dnat to {first}"),
+    ];
 }
 
 /// <summary>The replicas' addresses on a network, in one IP version, to which a packet of this node gets.</summary>
@@ -94,7 +106,12 @@ internal sealed record ReachableReplicaAddresses(IPNetwork Subnet, bool IsBridge
         network.Ipv6Subnet is { } subnet ? new ReachableReplicaAddresses(IPNetwork.Parse(subnet), IsBridge: true, clients.SelectMany(c => c.Addresses).ToHashSet(), mesh) : null;
 
     public DnsServiceEntry EntryOf(ServiceNetworkEndpoints service) =>
-        new(service.Stack, service.Service, service.Aliases, [.. ReplicasOf(service)]) { VirtualAddress = VirtualAddressOf(service), Ports = service.Ports };
+        new(service.Stack, service.Service, service.Aliases, [.. ReplicasOf(service)])
+        {
+            VirtualAddress = VirtualAddressOf(service),
+            Ports = service.Ports,
+            Hostnames = [.. Reachable(Subnet.BaseAddress.IsIpv6() ? null : service.Hostnames)],
+        };
 
     public IEnumerable<ServiceVirtualAddress> VirtualAddressesOn(AssignedNetwork network) =>
         from service in network.Services ?? []
@@ -105,8 +122,10 @@ internal sealed record ReachableReplicaAddresses(IPNetwork Subnet, bool IsBridge
     private IPAddress? VirtualAddressOf(ServiceNetworkEndpoints service) =>
         !IPAddress.TryParse(service.VirtualAddress, out var ipv4) ? null : Subnet.BaseAddress.IsIpv6() ? NetworkSubnetCalculator.VirtualAddressIn(Subnet, ipv4) : ipv4;
 
-    private IEnumerable<DnsReplicaAddress> ReplicasOf(ServiceNetworkEndpoints service) =>
-        (Subnet.BaseAddress.IsIpv6() ? service.Ipv6Replicas ?? [] : service.Replicas).Select(r => new DnsReplicaAddress(r.Slot, IPAddress.Parse(r.Address))).Where(r => Contains(r.Address));
+    private IEnumerable<DnsReplicaAddress> ReplicasOf(ServiceNetworkEndpoints service) => Reachable(Subnet.BaseAddress.IsIpv6() ? service.Ipv6Replicas : service.Replicas);
+
+    private IEnumerable<DnsReplicaAddress> Reachable(IReadOnlyList<ReplicaAddress>? replicas) =>
+        (replicas ?? []).Select(r => new DnsReplicaAddress(r.Slot, IPAddress.Parse(r.Address))).Where(r => Contains(r.Address));
 
     private bool Contains(IPAddress address) => !IsBridge || (Local?.Contains(address) ?? Subnet.Contains(address)) || Mesh?.Reaches(address) == true;
 }

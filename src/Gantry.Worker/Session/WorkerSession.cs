@@ -48,6 +48,12 @@ internal sealed partial class WorkerSession(
     private long _term;
     private long _version;
 
+    /// <summary>
+    /// Each session counts its versions from 1. Routes and ingress get this added, so that what they applied of an earlier session
+    /// acknowledges nothing of this one.
+    /// </summary>
+    private long _earlierVersions;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
@@ -63,7 +69,7 @@ internal sealed partial class WorkerSession(
                     Mesh = identity.Mesh,
                 };
                 var welcome = await link.HelloAsync(hello, stoppingToken);
-                _term = welcome.Term;
+                (_term, _earlierVersions, _version) = (welcome.Term, _earlierVersions + _version, 0);
                 contact.HeartbeatEvery = welcome.HeartbeatEvery > TimeSpan.Zero ? welcome.HeartbeatEvery : ManagerContactTracker.DefaultHeartbeat;
                 using var session = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
                 await RunAsync(session, stoppingToken);
@@ -126,6 +132,7 @@ internal sealed partial class WorkerSession(
         if (!assignments.IsFull && assignments.Version != _version + 1)
             throw new WorkerConnectionException($"Missed an assignment update: expected version {_version + 1}, received {assignments.Version}. All assignments will be sent again.");
         (_term, _version) = (assignments.Term, assignments.Version);
+        var overall = _earlierVersions + _version;
         contact.RecordContact();
         Model.Faults.Failpoint.Pass("worker.after-assignment");
 
@@ -138,13 +145,13 @@ internal sealed partial class WorkerSession(
             images.Keep(kept);
         _volumesToRemove = assignments.VolumesToRemove ?? _volumesToRemove;
         if (assignments.Ingress is { } routed)
-            ingress.Follow(routed, assignments.Version);
+            ingress.Follow(routed, overall);
         await tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(assignments), ct);
         await mesh.FollowAsync(assignments.Mesh, ct);
 
         // The next session may have begun, with newer ones.
-        if ((_term, _version) == (assignments.Term, assignments.Version))
-            routes.Follow(assignments);
+        if (overall == _earlierVersions + _version)
+            routes.Follow(assignments with { Version = overall });
     }
 
     private async Task ReportAsync(CancellationToken ct)
@@ -169,7 +176,7 @@ internal sealed partial class WorkerSession(
         {
             // Read before the version, so that no change is missed: others may wait for this node.
             var (applied, routed) = (routes.AppliedChange, ingress.AppliedChange);
-            var said = await link.HeartbeatAsync(identity.Id, new Heartbeat(_term, ingress.AppliedOf(routes.AppliedVersion)), ct);
+            var said = await link.HeartbeatAsync(identity.Id, new Heartbeat(_term, Math.Max(0, ingress.AppliedOf(routes.AppliedVersion) - _earlierVersions)), ct);
             contact.RecordContact();
             if (said.HeartbeatEvery is { } every && every > TimeSpan.Zero && every != timer.Period)
                 timer.Period = contact.HeartbeatEvery = every;

@@ -16,6 +16,12 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
     /// </summary>
     private static readonly TimeSpan LastClients = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>
+    /// How long nodes may take to lead no more clients to it. The manager stops waiting for a node once it is down; this bound is for
+    /// one that is stuck, and for a manager that is away.
+    /// </summary>
+    private static readonly TimeSpan LongestWithdrawal = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromMilliseconds(50);
 
     /// <param name="wanted">The newest assignment: its bound may change, for example when the stack is removed meanwhile.</param>
@@ -24,6 +30,9 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
         // On the machine's own network, connections cannot be told from those of others.
         if (container is not { Phase: ContainerPhase.Running, Addresses.Count: > 0, Pid: > 0 })
             return;
+        var since = time.GetTimestamp();
+        while (wanted().DrainFor > TimeSpan.Zero && GetsClients(wanted(), container) && time.GetElapsedTime(since) < LongestWithdrawal)
+            await Task.Delay(CheckPeriod, time, ct);
         if (!await IsIdleAsync(wanted, container, ct))
             node.ForgetConnections(container.Addresses);
     }
@@ -39,9 +48,9 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
 
             // Reading thousands of closed connections takes long, and one that opens meanwhile is not seen: look twice.
             var now = time.GetTimestamp();
-            if (wanted().IsAnnounced || IsBusy(container))
+            if (GetsClients(wanted(), container) || node.ConnectionsOf(container.Pid) > 0)
                 idleSince = null;
-            else if (idleSince is { } first && time.GetElapsedTime(first, now) >= LastClients && !node.ForgetConnections(container.Addresses))
+            else if (idleSince is { } first && time.GetElapsedTime(first, now) >= LastClients && IsStillIdle(container))
                 return true;
             else
                 idleSince ??= now;
@@ -50,7 +59,10 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
         return false;
     }
 
-    private bool IsBusy(ObservedTaskContainer container) => node.Published.Contains(container.Addresses) == true || node.ConnectionsOf(container.Pid) > 0;
+    private bool GetsClients(AssignedTask task, ObservedTaskContainer container) => task.IsAnnounced || node.Published.Contains(container.Addresses) == true;
+
+    // In this order: a client that is answered while the kernel's flows are read is no longer connecting, but has a socket.
+    private bool IsStillIdle(ObservedTaskContainer container) => !node.ForgetConnections(container.Addresses) && node.ConnectionsOf(container.Pid) == 0;
 }
 
 /// <summary>

@@ -52,6 +52,17 @@ public sealed class MeshTests
             deploy: {mode: global}
         """;
 
+    /// <summary>Healthy once they reach each other by their host names: swarmkit#2325, moby#36737.</summary>
+    private const string Peers = """
+        services:
+          member:
+            image: busybox:1.36
+            hostname: "member-{{.Task.Slot}}"
+            command: httpd -f -p 8080 -h /etc
+            healthcheck: {test: "for i in 1 2 3; do wget -q -O - member-$$i:8080/hostname | grep -qx member-$$i || exit 1; done", interval: 1s, timeout: 30s, start_period: 5m}
+            deploy: {replicas: 3, placement: {max_replicas_per_node: 1}}
+        """;
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -98,6 +109,7 @@ public sealed class MeshTests
         await cluster.Server.DeployAndWaitAsync(shop, Shop.Replace("{mode: global}", "{mode: global, endpoint_mode: dnsrr}", StringComparison.Ordinal), Ct);
         await Eventually.HoldsAsync(
             async ct => (await AddressesOfAsync(machines[1], shop, "web")).Count == machines.Count, Eventually.Patience, () => cluster.StoryAsync("the name resolves to all replicas"), Ct);
+        await cluster.Server.DeployAndWaitAsync(RandomStack.Named("peers"), Peers, Ct);
 
         async Task<int> RepairsAsync() => (await cluster.GantryAsync(Ct, "events")).Output.Split("node.rules_repaired").Length;
 

@@ -54,7 +54,7 @@ public sealed class MovingTasksTests
         await GantryAsync("service", "restart", $"{stack}_web");
         await GantryAsync("node", "drain", machines[1].Name);
         await GantryAsync("node", "uncordon", machines[1].Name);
-        await GantryAsync("service", "scale", $"{stack}_web=6");
+        await ScaleAsync(cluster, stack, 6);
         await File.WriteAllTextAsync(moved, "", Ct);
         await machines[2].Engine.DockerAsync(Ct, "exec", ClientOn(machines[2], stack), "touch", "/moved");
         if (await Task.WhenAll(clients) is not ["", "", ""] and var failures)
@@ -68,6 +68,8 @@ public sealed class MovingTasksTests
         Assert.InRange(rate, LongRun.IsAsked ? 500 : 50, 1000);
         File.Delete(moved);
 
+        await AssertTasksWaitForLatePacketsAsync(cluster, stack);
+        await AssertTasksWaitForARestartingWorkerAsync(cluster, stack);
         for (var time = 0; time < Partitions.Times; time++)
             await AssertPartitionIsOverSoonAsync(cluster, stack);
 
@@ -89,6 +91,41 @@ public sealed class MovingTasksTests
         async Task GantryAsync(params string[] args) =>
             (await cluster.GantryAsync(Ct, args)).Expect(0);
     }
+
+    private static async Task AssertTasksWaitForLatePacketsAsync(LabCluster cluster, string stack)
+    {
+        var machines = cluster.Lab.Machines;
+        await LoseMeshPacketsAsync("-I");
+        var clients = machines[2].Network.RunAsync(Ct, "sh", "-c", $"for i in $(seq 18); do timeout 20 busybox wget -q -O /dev/null http://{machines[2].Address}:8080/ 2>&1 || echo failed & done; wait");
+        await ScaleAsync(cluster, stack, 3, "--detach");
+        await FaultRun.PassAsync(TimeSpan.FromSeconds(2), Ct);
+        await LoseMeshPacketsAsync("-D");
+
+        Assert.Equal("", await clients);
+        await ScaleAsync(cluster, stack, 6);
+
+        Task LoseMeshPacketsAsync(string change) =>
+            Task.WhenAll(machines.Take(2).Select(m => m.Network.RunAsync(Ct, "iptables", "-w", change, "INPUT", "-p", "udp", "-s", machines[2].Address, "-j", "DROP")));
+    }
+
+    // Its node keeps its rules meanwhile. Longer than a task may drain.
+    private static async Task AssertTasksWaitForARestartingWorkerAsync(LabCluster cluster, string stack)
+    {
+        var machine = cluster.Lab.Machines[2];
+        (await cluster.GantryAsync(Ct, "cluster", "update", "--suspect-after", "50s", "--down-after", "1m")).Expect(0);
+        await cluster.Workers[1].KillAsync(Ct);
+        await ScaleAsync(cluster, stack, 3, "--detach");
+
+        var lost = await machine.Network.RunAsync(Ct, "sh", "-c", Asking($"busybox wget http://{machine.Address}:8080/", $"[ $(cut -d. -f1 /proc/uptime) -ge {Uptime() + 8:0} ]"));
+
+        Assert.Equal("", lost);
+        cluster.Workers[1].StartAgain();
+        await ScaleAsync(cluster, stack, 4);
+        (await cluster.GantryAsync(Ct, "cluster", "update", "--suspect-after", "3s", "--down-after", "8s")).Expect(0);
+    }
+
+    private static async Task ScaleAsync(LabCluster cluster, string stack, int replicas, params string[] options) =>
+        (await cluster.GantryAsync(Ct, ["service", "scale", $"{stack}_web={replicas}", .. options])).Expect(0);
 
     private static async Task AssertPartitionIsOverSoonAsync(LabCluster cluster, string stack)
     {
@@ -130,7 +167,7 @@ public sealed class MovingTasksTests
     ];
 
     private static string Asking(string wget, string isOver) =>
-        $"until {isOver}; do read now rest </proc/uptime; why=$(timeout 10 {wget} -q -O /dev/null 2>&1) || echo $now $why; done";
+        $"until {isOver}; do read now rest </proc/uptime; why=$(timeout 10 {wget} -q -O /dev/null 2>&1) || echo $now exit $? $why; done";
 
     private static string ClientOn(LabMachine machine, string stack) =>
         machine.Engine.Running().Single(c => c.Name.StartsWith($"{stack}-client", StringComparison.Ordinal)).Id;

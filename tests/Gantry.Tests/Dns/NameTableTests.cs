@@ -17,7 +17,7 @@ public sealed class NameTableTests
             new DnsNetwork("shop_default", IPNetwork.Parse("10.1.0.0/25"),
             [
                 new DnsServiceEntry("shop", "web", ["WWW"], [Replica("1", "10.1.0.2"), Replica("2", "10.1.0.3")]) { Ports = [new ContainerPort(80, "tcp", "http"), new ContainerPort(5353, "udp")] },
-                new DnsServiceEntry("shop", "db", [], []),
+                new DnsServiceEntry("shop", "db", [], []) { Hostnames = [Replica("db", "10.1.0.6"), Replica("pg-2", "10.1.0.7")] },
                 new DnsServiceEntry("shop", "api", [], [Replica("1", "10.1.0.4"), Replica("2", "10.1.0.5")]) { VirtualAddress = IPAddress.Parse("10.1.0.99"), Ports = [new ContainerPort(80, "tcp", "HTTP"), new ContainerPort(90, "tcp")] },
             ]),
             new DnsNetwork("blog_default", IPNetwork.Parse("10.2.0.0/25"),
@@ -45,6 +45,7 @@ public sealed class NameTableTests
     [InlineData("tasks.web.shop.gantry.internal", "10.1.0.2,10.1.0.3")]
     [InlineData("1.web.shop.gantry.internal", "10.1.0.2")]
     [InlineData("db", "")]
+    [InlineData("PG-2", "10.1.0.7")]
     [InlineData("api", "10.1.0.99")]
     [InlineData("shop.gantry.internal", "")]
     [InlineData("gantry.internal", "")]

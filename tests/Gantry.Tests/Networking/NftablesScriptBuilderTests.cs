@@ -39,6 +39,19 @@ public sealed class NftablesScriptBuilderTests
         Assert.Contains("ip saddr 10.3.0.0/25 ip daddr != { 10.3.0.0/25 } ct direction original reject", script, StringComparison.Ordinal);
     }
 
+    /// <summary>While the table is replaced, its maps are empty for packets that are inside it.</summary>
+    [Fact]
+    public void A_virtual_address_leads_to_a_replica_without_any_map()
+    {
+        var address = IPAddress.Parse("10.255.0.1");
+        var service = new ServiceVirtualAddress(address, [IPAddress.Parse("10.1.0.2"), IPAddress.Parse("10.1.0.3")]);
+        var wanted = new DesiredNftablesRuleset([], []) { Virtual = new ServiceVirtualAddresses([service], [("10.1.0.0/25", address)]) };
+
+        var rules = NftablesScriptBuilder.Write("gantry_x", wanted, []).Split('\n').Where(rule => !rule.Contains("map ", StringComparison.Ordinal));
+
+        Assert.Contains(rules, rule => rule.Contains("ip daddr 10.255.0.1 ", StringComparison.Ordinal) && rule.EndsWith("dnat to 10.1.0.2", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void The_whole_table_is_replaced_by_one_script()
     {
@@ -64,7 +77,8 @@ public sealed class NftablesScriptBuilderTests
                 ip daddr @container_subnets meta l4proto { tcp, udp } th dport 53 return
                 ip daddr 127.0.0.1 tcp dport 8080 return
                 tcp dport 8080 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2 . 80, 1 : 10.1.0.3 . 80 }
-                udp dport 5353 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 1 map { 0 : 10.1.0.4 . 53 }
+                tcp dport 8080 ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2:80
+                udp dport 5353 ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.4:53
                 udp dport 9000 return
               }
               chain prerouting {
@@ -124,7 +138,7 @@ public sealed class NftablesScriptBuilderTests
         var script = Write([], Route(null, 5000, PortProtocol.Sctp, "10.1.0.2:5001"), Route(null, 5002, PortProtocol.Sctp));
 
         Assert.Contains("    sctp dport 5000 ct mark set ct mark or ", script, StringComparison.Ordinal);
-        Assert.Contains("map { 0 : 10.1.0.2 . 5001 }\n", script, StringComparison.Ordinal);
+        Assert.Contains("dnat ip to 10.1.0.2:5001\n", script, StringComparison.Ordinal);
         Assert.Contains("    sctp dport 5002 return\n", script, StringComparison.Ordinal);
         Assert.Contains("    ct state new sctp dport 5002 reject\n", script, StringComparison.Ordinal);
     }
@@ -151,7 +165,9 @@ public sealed class NftablesScriptBuilderTests
         string[] expected =
         [
             "udp dport 10000-20000 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2, 1 : 10.1.0.3 }",
+            "udp dport 10000-20000 ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2",
             "udp dport 20001 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2 . 80, 1 : 10.1.0.3 . 80 }",
+            "udp dport 20001 ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2:80",
             "udp dport 30000-30099 return",
             "ct state new udp dport 30000-30099 reject",
         ];

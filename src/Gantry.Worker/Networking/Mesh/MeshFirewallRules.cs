@@ -72,6 +72,10 @@ internal sealed record MeshFirewallRules(
                 type ipv4_addr . ipv4_addr : ipv4_addr; flags interval
             {{Elements(Sources.Select(s => $"{s.From} . {s.To} : {s.As}"))}}
               }
+              set has_source {
+                type ipv4_addr . ipv4_addr; flags interval
+            {{Elements(Sources.Select(s => $"{s.From} . {s.To}"))}}
+              }
               chain spoof {
                 type filter hook prerouting priority -150; policy accept;
                 iifname @bridges ip saddr @own_containers ct direction original fib saddr . iif oif missing drop
@@ -101,6 +105,9 @@ internal sealed record MeshFirewallRules(
         // The answer must come back here, where the connection was translated.
         Line(script, $"    {isPublished} ip daddr @other_nodes snat to {Plan.Address}");
         Line(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr . ip daddr map @sources");
+
+        // Reached only while the table is replaced. The packet is sent again; with a wrong source, the connection would hang.
+        Line(script, "    ip saddr @own_containers ip daddr @other_nodes ip saddr . ip daddr @has_source drop");
         Line(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr");
 
         // Processes of the node itself: whoever else calls other nodes was dropped before.

@@ -65,12 +65,26 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     {
         _worker.Connections = 0;
         var (runner, task) = await RunAsync();
-        runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromMinutes(1), IsAnnounced = true });
+        runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromSeconds(5), IsAnnounced = true });
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(10));
         Assert.Equal(TaskState.Running, _worker.Said(task.Id)?.State);
 
-        runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromMinutes(1) });
+        runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromSeconds(5) });
         await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+    }
+
+    [Theory]
+    [InlineData(5, 35)]
+    [InlineData(0, 0)]
+    public async Task It_stops_although_another_node_never_follows(int drain, int after)
+    {
+        var (runner, task) = await RunAsync();
+        var since = _worker.Time.GetUtcNow();
+        runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromSeconds(drain), IsAnnounced = true });
+
+        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+
+        Assert.InRange((_worker.Time.GetUtcNow() - since).TotalSeconds, after, after + 10);
     }
 
     [Fact]
