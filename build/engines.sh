@@ -10,13 +10,17 @@ test_engines() {
   [ "$(id -u)" = 0 ] || die "Other engines need root."
   [ $# -gt 0 ] || set -- "${engines[@]}"
   install mmdebstrap
-  for project in Gantry.DockerTests Gantry.ClusterTests; do dotnet build "tests/$project" -v quiet; done
+  # As `./dev test` builds them: after it, nothing is left to do.
+  export RunAnalyzers=true
+  for project in Gantry.DockerTests Gantry.ClusterTests; do dotnet build "tests/$project" -c Release -v quiet; done
+  install "${publish_packages[@]}"
+  publish_binary "$packages" "$own_arch"
   mkdir -p "$results"
   for engine in "$@"; do
     make_root "$state/engines/${engine%-containerd}" "${engine%-containerd}" "${run_packages[@]%%=*}" docker-cli docker-buildx docker-registry procps wrk curl pebble
     passed=0 failed=0 skipped=0
     test_on "$engine" Gantry.DockerTests
-    test_on "$engine" Gantry.ClusterTests --filter-class '*ThreeMachinesTests' '*MeshTests' '*ThreeNodesTourTests' '*Ipv6Tests' '*FirewallReloadTests' '*MovingTasksTests' '*BuildTests' '*ImageTransferTests'
+    test_on "$engine" Gantry.ClusterTests --filter-class '*ThreeMachinesTests' '*MeshTests' '*ThreeNodesTourTests' '*Ipv6Tests' '*FirewallReloadTests' '*MovingTasksTests' '*BuildTests' '*ImageTransferTests' '*RunCommandTests'
     summary+=("$engine: Docker Engine $(cat "$results/$engine.version"): $passed passed, $failed failed, $skipped skipped")
     failures=$((failures + failed))
   done
@@ -50,15 +54,15 @@ test_on() {
   mkdir -p "$root/etc/docker"
   echo "{\"features\": {\"containerd-snapshotter\": $in_containerd}}" >"$root/etc/docker/daemon.json"
   in_root "$root" bash -euc '
-    results="$1" engine="$2" project="$3"
-    shift 3
+    results="$1" engine="$2" project="$3" binary="$4"
+    shift 4
     ./dev install
     docker version --format "{{.Server.Version}}" >"$results/$engine.version"
     code=0
-    dotnet "artifacts/bin/$project/debug/$project.dll" --no-progress --timeout 20m --results-directory "$results" \
+    GANTRY_BINARY="$binary" dotnet "artifacts/bin/$project/release/$project.dll" --no-progress --timeout 30m --results-directory "$results" \
       --report-xunit --report-xunit-filename "$engine-$project.xml" "$@" || code=$?
     ./dev down
-    exit $code' bash "$results" "$engine" "$project" "$@" || code=$?
+    exit $code' bash "$results" "$engine" "$project" "$PWD/$packages/gantry" "$@" || code=$?
   count_tier "$engine-$project" $code
 }
 
