@@ -69,13 +69,16 @@ internal sealed class PublishedPortRoutes
 
         // A port that an update gives up stays with the old tasks, since the update may fail; unless somebody needs it now.
         var taken = ports.Select(p => p.Port).Concat(services.SelectMany(s => s.FileSpec.Container.HostPorts)).Select(p => (p.Published, p.Protocol)).ToHashSet();
-        foreach (var service in services)
-        {
-            if (service.Rollout?.FromRevision is { } from && state.FindRevision(service.Id, from)?.FileSpec is { } earlier)
-                ports.AddRange(earlier.Ports.Where(p => p.Published != 0 && taken.Add((p.Published, p.Protocol))).Select(p => new ServicePort(service, p, from)));
-        }
-
-        return ports;
+        return
+        [
+            .. ports,
+            .. from service in services
+               where service.Rollout is not null || service.IsHalted
+               from revision in state.TasksOf(service.Id).Where(t => t.IsLive && t.Revision != service.Revision).Select(t => t.Revision).Distinct().Order()
+               from port in state.FindRevision(service.Id, revision)?.FileSpec?.Ports ?? []
+               where port.Published != 0 && taken.Add((port.Published, port.Protocol))
+               select new ServicePort(service, port, revision),
+        ];
     }
 
     private int TargetOf(ServicePort route, ServiceEndpoint endpoint) =>

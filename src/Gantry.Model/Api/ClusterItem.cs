@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -49,7 +50,7 @@ public sealed record ClusterUpdateRequest(
     RebalanceMode? Rebalance = null,
     TimeSpan? NodeCertificateLife = null,
     NodeTrafficEncryptionMode? Mesh = null,
-    int? ImageRateMbits = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? ImageRateMbits = null);
 
 /// <summary>A node's part of the address pool. Each network used by its tasks takes one subnet of it.</summary>
 /// <param name="Range">CIDR; null when the pool has no part for this node.</param>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 
@@ -36,4 +37,4 @@ public sealed record CancelJobRunsRequest(int? Run = null);
 /// <param name="Command">Replaces the service's command; its entrypoint stays.</param>
 /// <param name="IsOpen">Instead of the command, the container only waits, for commands by exec.</param>
 /// <param name="AwaitsClient">The container starts once a client has attached to it, or after 15 s without one.</param>
-public sealed record OneOffCommandRequest(IReadOnlyList<string> Command, bool IsOpen = false, bool AwaitsClient = false);
+public sealed record OneOffCommandRequest(IReadOnlyList<string> Command, bool IsOpen = false, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AwaitsClient = false);

@@ -40,25 +40,29 @@ internal sealed class LeavingBackends(TimeProvider time)
     /// <summary>TCP repeats a first packet after 1, 3 and 7 s at the latest. A container that was killed never answers.</summary>
     private static readonly TimeSpan LongestConnect = TimeSpan.FromSeconds(8);
 
-    private readonly Dictionary<IPAddress, long> _leftAt = [];
+    private readonly HashSet<IPAddress> _left = [];
     private HashSet<IPAddress> _current = [];
+
+    // Of the first that left: a service that crashes again and again must not hold up the updates of all others.
+    private long _since;
 
     /// <param name="rules">What the kernel has now.</param>
     public void Follow(DesiredNftablesRuleset rules, AppliedMeshConfig? mesh)
     {
         HashSet<IPAddress> remote = mesh is null ? [] : [.. rules.Backends.Where(mesh.Reaches)];
-        foreach (var left in _current.Except(remote))
-            _leftAt[left] = time.GetTimestamp();
+        if (_left.Count == 0)
+            _since = time.GetTimestamp();
+        _left.UnionWith(_current);
+        _left.ExceptWith(remote);
         _current = remote;
     }
 
     /// <summary>Reads all flows of the kernel, but only shortly after a container has left.</summary>
     public bool HaveClientsConnecting()
     {
-        var recent = _leftAt.Where(left => time.GetElapsedTime(left.Value) < LongestConnect).Select(left => left.Key).ToHashSet();
-        if (recent.Count > 0 && ConntrackTable.IsAnyConnecting(recent))
+        if (_left.Count > 0 && time.GetElapsedTime(_since) < LongestConnect && ConntrackTable.IsAnyConnecting(_left))
             return true;
-        _leftAt.Clear();
+        _left.Clear();
         return false;
     }
 }

@@ -144,7 +144,7 @@ internal sealed class ServerListeners : IAsyncDisposable
     }
 
     private IEnumerable<string> OwnNames() =>
-        ["localhost", _settings.Name, Dns.GetHostName(), .. _settings.TlsSans.Prepend(_settings.Advertise).Where(name => !IPAddress.TryParse(name, out _))];
+        ["localhost", _settings.Name, Dns.GetHostName(), .. _settings.TlsSans.Prepend(_settings.Advertise).Where(name => !IPAddress.TryParse(name, out _)).Select(name => name.TrimEnd('.'))];
 
     private IEnumerable<IPAddress> OwnAddresses()
     {
@@ -183,7 +183,8 @@ internal sealed class HostHeaderCheck(IReadOnlyList<string> names)
         var host = http.Request.Host.Host.TrimEnd('.');
 
         // Workers may join by any name: they know the manager by its CA, and prove themselves with a join token or a certificate.
-        return IPAddress.TryParse(host, out _) || names.Contains(host, StringComparer.OrdinalIgnoreCase) || http.Request.Path.StartsWithSegments("/v1/link")
+        // Health checks of load balancers may name no host; browsers always do.
+        return host.Length == 0 || IPAddress.TryParse(host, out _) || names.Contains(host, StringComparer.OrdinalIgnoreCase) || http.Request.Path.StartsWithSegments("/v1/link")
             ? next(http)
             : ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.Misdirected(
                 $"This server is not known by the name '{host}'. Use its IP address, or start it with --tls-san {host}.").Problem);

@@ -19,7 +19,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         await using var names = new OneNameServer(resolver, "registry.test", IPAddress.Loopback);
         var files = Directory.CreateTempSubdirectory("gc-names-");
         await File.WriteAllTextAsync(Path.Combine(files.FullName, "resolv.conf"), $"nameserver {resolver}\n", Ct);
-        await File.WriteAllTextAsync(Path.Combine(files.FullName, "hosts"), "127.0.0.1 localhost alias.test\n127.0.0.1\tchosen.test # no localhost\n169.254.1.1 provider.test\n", Ct);
+        await File.WriteAllTextAsync(Path.Combine(files.FullName, "hosts"), $"127.0.0.1 localhost alias.test\n127.0.1.1\tchosen.test {Dns.GetHostName()} # no localhost\n169.254.1.1 provider.test\n", Ct);
         string[] withTheseFiles = ["unshare", "--mount", "sh", "-ec", $"for file in resolv.conf hosts; do mount --bind {files.FullName}/$file /etc/$file; done; exec \"$@\"", "sh"];
         await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath) { Tracer = withTheseFiles }, Ct);
         await server.UntilItsNodeIsReadyAsync(Ct);
@@ -29,6 +29,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         Assert.Contains("resolves to this node's loopback", await LoginAsync("alias.test"), StringComparison.Ordinal);
         Assert.Contains("link-local", await LoginAsync("provider.test"), StringComparison.Ordinal);
         Assert.Contains("https://chosen.test:5000/v2/", await LoginAsync("chosen.test"), StringComparison.Ordinal);
+        Assert.Contains(":5000/v2/", await LoginAsync(Dns.GetHostName()), StringComparison.Ordinal);
 
         var compose = Path.Combine(files.FullName, "compose.yaml");
         await File.WriteAllTextAsync(compose, "services: {web: {image: 'registry.test:5000/app:1'}}", Ct);

@@ -21,9 +21,14 @@ public sealed class StopOrderTests(SharedServer shared) : IClassFixture<SharedSe
                 image: busybox:1.36
                 init: true
                 command: [sh, -c, "printf saved >/index.html; exec httpd -f -p 80 -h /"]
+              migrate:
+                image: busybox:1.36
+                command: "true"
+                restart: "no"
+                depends_on: [db]
               app:
                 image: busybox:1.36
-                depends_on: [db]
+                depends_on: [migrate]
                 command: [sh, -c, "trap 'sleep 2; wget -q -O /out/answer db; exit' TERM; sleep 100000 & wait"]
                 volumes: ["{folder}:/out"]
             """, Ct);

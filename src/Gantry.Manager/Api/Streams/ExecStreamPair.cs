@@ -34,7 +34,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     return;
                 if (message.WrittenCount == 0)
                     continue;
-                if (type == WebSocketMessageType.Text && JsonSerializer.Deserialize(message.WrittenSpan, ApiJsonContext.Default.ExecControlMessage) is { Start: { Attach: false } start })
+                if (type == WebSocketMessageType.Text && JsonSerializer.Deserialize(message.WrittenSpan, ApiJsonContext.Default.ExecControlMessage) is { Start: { } start and not { Attach: true, Command.Count: 0 } })
                     await starting(start);
                 var frame = type == WebSocketMessageType.Text
                     ? new ExecFrame(ExecChannel.Control, message.WrittenMemory)

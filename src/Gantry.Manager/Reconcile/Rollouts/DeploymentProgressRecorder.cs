@@ -99,7 +99,13 @@ internal static class DeploymentProgressRecorder
         !after.Services.SequenceEqual(before.Services) || after.Failures.Count != before.Failures.Count
         || !after.AllowedActions.SequenceEqual(before.AllowedActions) || !after.EngineWarnings.SequenceEqual(before.EngineWarnings);
 
-    private static ServiceDeploymentProgress ProgressOf(ReconcileContext context, Service service, Deployment deployment)
+    // However a service is doing while it waits for its turn to stop, that is no failure of the stop.
+    private static ServiceDeploymentProgress ProgressOf(ReconcileContext context, Service service, Deployment deployment) =>
+        !service.IsRemoved && context.Tx.State.FindStack(service.Stack) is { } stack && (stack.IsRemoved || (stack.IsStopped && !service.IsStopped))
+            ? new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted: 0, Done: 0) { Blocked = "waiting for the services that depend on it to stop" }
+            : OwnProgressOf(context, service, deployment);
+
+    private static ServiceDeploymentProgress OwnProgressOf(ReconcileContext context, Service service, Deployment deployment)
     {
         if (service.Spec.Mode.IsJob && !service.IsRemoved)
             return JobProgressOf(context, service);

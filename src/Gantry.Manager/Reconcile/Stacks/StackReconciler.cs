@@ -65,7 +65,11 @@ internal static class StackReconciler
         var running = state.ServicesOf(stack.Name)
             .Where(s => s.FileSpec.DependsOn.Count > 0 && state.TasksOf(s.Id).Any(t => t is { State: TaskState.Running, IsOver: false, NodeId: { } node } && state.Find(node) is { State: NodeState.Ready }))
             .ToList();
-        var needed = running.SelectMany(s => s.FileSpec.DependsOn).Select(d => d.Service).ToHashSet();
+
+        // Also by way of one that does not run, such as a finished migration.
+        HashSet<string> needed = [];
+        for (var users = running; users.Count > 0;)
+            users = [.. users.SelectMany(s => s.FileSpec.DependsOn).Where(d => needed.Add(d.Service)).Select(d => state.FindService(stack.Name, d.Service)).OfType<Service>()];
         var next = left.FindAll(s => !needed.Contains(s.Name));
 
         // After the rollback of one service, two may depend on each other.

@@ -104,6 +104,22 @@ public sealed class EndpointsTests
         Assert.Equal([new ContainerPort(53, "udp"), new ContainerPort(80, "tcp", "http"), new ContainerPort(9100, "tcp")], Answers(Front).Ports);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void After_a_halted_update_the_old_tasks_keep_their_port_unless_another_service_needs_it(bool isNeeded)
+    {
+        Replica(1, "10.128.0.2");
+        _tx.Put(SampleObjects.Revision(_service.Id, _service.Revision) with { FileSpec = _service.FileSpec });
+        _tx.Put(_service with { Revision = _service.Revision + 1, HaltedRevision = _service.Revision + 1, FileSpec = _service.FileSpec with { Ports = [] } });
+        var other = _samples.Service("other");
+        _tx.Put(isNeeded ? other with { FileSpec = other.FileSpec with { Ports = _service.FileSpec.Ports } } : other);
+
+        var route = Assert.Single(RoutesOf(_node));
+
+        Assert.Equal((8080, isNeeded ? "other" : "web"), (route.Published, route.Service));
+    }
+
     [Fact]
     public void One_that_turns_unhealthy_leaves_and_comes_back_when_it_is_well()
     {
