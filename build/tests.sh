@@ -15,7 +15,8 @@ test_all() {
   if step "build" dotnet build Gantry.slnx -c Release -v quiet; then
     # A timeout far above the budget turns a hang into a failure that is told.
     # The first tier computes, the second one mostly waits for the engine: beside each other they take as long as one.
-    background "publish" ./dev publish "$packages"
+    # The compiler takes what they leave: some tests have deadlines, and it has none.
+    background "publish" nice ./dev publish "$packages"
     background Gantry.Tests test_project Gantry.Tests 10m
     run_tier Gantry.DockerTests 20m
     finish_tier Gantry.Tests

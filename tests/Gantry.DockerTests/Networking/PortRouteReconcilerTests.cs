@@ -258,7 +258,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
 
         var rules = await HostTool.RunAsync(Ct, "nft", "list", "chain", "ip", $"gantry_{Lab.Suffix}", "ports");
         Assert.Contains($"sctp dport {_port} ", rules, StringComparison.Ordinal);
-        Assert.Contains($"{_backends[0].Address} . {_backends[0].Port}", rules, StringComparison.Ordinal);
+        Assert.Contains($"dnat to {_backends[0]}", rules, StringComparison.Ordinal);
         Assert.Equal(PortRouteApplyResult.Unchanged, await _routes.ApplyAsync(new DesiredNftablesRuleset([route], _subnets), Ct));
     }
 
