@@ -31,6 +31,7 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
         Assert.DoesNotContain(Token, _server.Log, StringComparison.Ordinal);
     }
 
+    /// <summary>S49.</summary>
     [Fact]
     public void Whoever_may_not_read_the_files_of_root_cannot_read_keys_state_or_token()
     {

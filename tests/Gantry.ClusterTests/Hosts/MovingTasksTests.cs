@@ -152,7 +152,7 @@ public sealed class MovingTasksTests
 
         Task<string> Run(string[] enter, string target) => machine.Network.RunAsync(Ct, [.. enter, "sh", "-c", $"""
             script=$(mktemp); echo 'function delay() return 40 end' >$script
-            wrk -t 1 -c 11 -d 20m --timeout 10s -s $script -H 'Host: moving.test' http://{target}/ & load=$!
+            wrk -t 1 -c 13 -d 20m --timeout 10s -s $script -H 'Host: moving.test' http://{target}/ & load=$!
             until [ -e {until} ]; do sleep 0.2; done; kill -INT $load; wait $load; rm $script
             """]);
     }

@@ -56,7 +56,7 @@ public sealed class AttackTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    /// <summary>S01 and S02: the whole matrix, as the running server answers to a token of each role. <c>UPDATE=1</c> rewrites the table.</summary>
+    /// <summary>S01, S02 and S17 (a terminal is a route, and has no ticket): the whole matrix, as the running server answers to a token of each role. <c>UPDATE=1</c> rewrites the table.</summary>
     [Fact]
     public async Task Each_role_may_use_the_routes_of_the_documented_matrix_and_no_others()
     {

@@ -111,6 +111,7 @@ public sealed class UserTests
         }
     }
 
+    /// <summary>S26.</summary>
     [Fact]
     public async Task Whoever_may_change_one_stack_takes_nothing_from_others()
     {
@@ -282,6 +283,7 @@ public sealed class UserTests
         Assert.True(refused.Headers.RetryAfter?.Delta > TimeSpan.Zero);
     }
 
+    /// <summary>S13 and S49.</summary>
     [Fact]
     public async Task The_first_user_needs_the_servers_code_and_a_browser_gets_a_cookie_that_other_pages_cannot_use()
     {
