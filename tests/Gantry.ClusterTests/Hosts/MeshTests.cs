@@ -203,9 +203,11 @@ public sealed class MeshTests
             Assert.Equal(size, await ShellAsync(first, stack, $"wget -q -O - http://{address}:{Port}/bin/busybox | wc -c"));
 
         // The container on the other machine sees who asked.
-        var client = (await ShellAsync(first, stack, "hostname -i")).Split(' ');
+        var client = (await ShellAsync(first, stack, "ip -o -4 address show scope global | awk -F'[ /]+' '{ print $4 }'")).Split('\n');
         var log = (await cluster.GantryAsync(Ct, "logs", $"{stack}_web")).Expect(0).Errors.Split('\n');
-        Assert.Equal(2, log.Count(l => l.Contains("/bin/busybox", StringComparison.Ordinal) && client.Any(a => l.Contains($"{a}]", StringComparison.Ordinal))));
+        var requests = log.Where(l => l.Contains("/bin/busybox", StringComparison.Ordinal)).ToList();
+        Assert.Equal(2, requests.Count);
+        Assert.All(requests, request => Assert.Contains(client, address => request.Contains($"{address}]", StringComparison.Ordinal)));
     }
 
     /// <summary>A neighbour of the machines that sends to containers by way of one of them gets no answer.</summary>
