@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Gantry.Model.Api;
+using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Tasks;
@@ -164,6 +165,10 @@ internal sealed class TaskLogStream(TaskRunnerContext node, NodeTaskReconciler t
                     Write(new LogLine(name, NameOf(line.Source), line.At, line.Text), batch);
                 await SendAsync(batch, stream, ct);
             }
+        }
+        catch (EngineException) when (runner.Wanted.Desired == DesiredTaskState.Remove)
+        {
+            // Its container is being removed as old history. A moment later nobody would have asked for its output.
         }
         catch (EngineException failure)
         {

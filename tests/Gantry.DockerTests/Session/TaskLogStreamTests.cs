@@ -3,6 +3,7 @@ using System.Text.Json;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
+using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Gantry.Worker.Session;
 
@@ -86,6 +87,24 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
         Assert.Equal(LogLine.OwnStream, line.Stream);
         Assert.StartsWith("Cannot read the logs: ", line.Text, StringComparison.Ordinal);
         Assert.Contains("logging driver", line.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_output_of_a_container_that_is_being_removed_is_not_missed()
+    {
+        // The engine refuses its log from the start, and it takes its time to stop: so the moment of a removal lasts.
+        var task = _worker.NewTask(RealWorker.Shell("sleep 1000") with
+        {
+            Logging = new LogDriverConfig("none", new Dictionary<string, string>()),
+            StopSignal = "SIGCONT",
+            StopGracePeriod = TimeSpan.FromMinutes(1),
+        });
+        await _worker.RunAsync(task, Ct);
+
+        _worker.Tasks.Find(task.Id)?.SetDesired(task with { Desired = DesiredTaskState.Remove });
+
+        Assert.Empty(await ReadAsync(task, new TaskLogOptions()));
+        Assert.NotNull(_worker.Tasks.Find(task.Id)?.Container);
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
