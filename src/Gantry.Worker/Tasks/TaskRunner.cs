@@ -107,8 +107,9 @@ internal sealed partial class TaskRunner(
                 if (!IsFinished)
                     await (_client.IsHolding ? _wake.TakeAsync(FirstRetry, time, ct) : _wake.TakeAsync(ct));
             }
-            catch (OperationCanceledException) when (ct.IsCancellationRequested)
+            catch (Exception) when (ct.IsCancellationRequested)
             {
+                // A request to the engine that is cancelled halfway may end with an IOException, too.
                 return;
             }
             catch (OperationCanceledException)
