@@ -147,12 +147,13 @@ internal sealed class ServiceTaskAddresses
     // As with the engine on one machine, also before they are ready: members of a cluster must find each other to become so.
     private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, string> heard)
     {
+        var serving = ServiceTask.Serving(state.TasksOf(service), state.Find(service)?.ServingRevision).Select(t => t.Id).ToHashSet();
         var named =
             from task in state.TasksOf(service)
             where task is { IsLive: true, State: TaskState.Running, NodeId: { } node } && heard.ContainsKey(node)
             group task by HostnameOf(state, task, heard) into same
             where Uri.CheckHostName(same.Key) == UriHostNameType.Dns
-            from task in same.Any(t => t.IsInService) ? same.Where(t => t.IsInService) : same
+            from task in same.Any(t => serving.Contains(t.Id)) ? same.Where(t => serving.Contains(t.Id)) : same
             from address in task.Observed.Addresses
             where !NetworkSubnetCalculator.IsIpv6(address.Address)
             select (address.Network, Replica: new ReplicaAddress(same.Key, address.Address));

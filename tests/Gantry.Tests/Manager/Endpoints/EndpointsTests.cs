@@ -65,6 +65,23 @@ public sealed class EndpointsTests
         Assert.Equal(expected, Answers(Front).Replicas.Select(r => r.Address));
     }
 
+    [Theory]
+    [InlineData(false, "10.128.0.2")]
+    [InlineData(true, "10.128.0.3")]
+    public void In_a_blue_green_release_a_hostname_switches_together_with_the_name_of_the_service(bool isSwitched, string expected)
+    {
+        var spec = _service.FileSpec with { Container = _service.Container with { Hostname = "db" }, Release = new RolloutPolicy { Strategy = ReleaseStrategy.BlueGreen } };
+        _tx.Put(_service with { FileSpec = spec, Revision = 2, Rollout = new Rollout(1, 2, SampleObjects.Time) { StepReachedAt = isSwitched ? SampleObjects.Time : null } });
+        foreach (var revision in (int[])[1, 2])
+        {
+            _tx.Put(SampleObjects.Revision(_service.Id, revision) with { Container = spec.Container });
+            _tx.Put(Replica(1, $"10.128.0.{revision + 1}") with { Revision = revision });
+        }
+
+        Assert.Equal(expected, Assert.Single(Answers(Front).Replicas).Address);
+        Assert.Equal(expected, Assert.Single(Answers(Front).Hostnames ?? []).Address);
+    }
+
     /// <summary>moby#37809.</summary>
     [Fact]
     public void A_paused_replica_gets_traffic_only_if_no_other_can_take_it()
