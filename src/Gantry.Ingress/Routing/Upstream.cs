@@ -12,7 +12,7 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
 
     public string Service => service;
 
-    public bool IsEmpty => Healthy.Count == 0;
+    public bool IsEmpty => Checks is null ? destinations.Count == 0 : !Checks.Any(c => c.IsHealthy);
 
     /// <summary>One for each destination. Null: the route has no health check.</summary>
     public IReadOnlyList<DestinationHealthCheck>? Checks { get; init; }
@@ -67,7 +67,7 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
 /// <summary>Asks one task again and again whether it can answer a route, until it is disposed.</summary>
 internal sealed class DestinationHealthCheck : IDisposable
 {
-    private readonly CancellationTokenSource _ended = new();
+    private readonly PeriodicTimer _timer;
 
     // The task is ready, or it would not be here: waiting for a first answer would leave an update without any task.
     private volatile bool _isHealthy = true;
@@ -75,29 +75,24 @@ internal sealed class DestinationHealthCheck : IDisposable
     public DestinationHealthCheck(Destination destination, HealthCheckRequest request, TimeProvider time)
     {
         Destination = destination;
-        _ = RunAsync(request, time, _ended.Token);
+        _timer = new PeriodicTimer(request.Check.Interval, time);
+        _ = RunAsync(request, time);
     }
 
     public Destination Destination { get; }
 
     public bool IsHealthy => _isHealthy;
 
-    public void Dispose()
-    {
-        _ended.Cancel();
-        _ended.Dispose();
-    }
+    public void Dispose() => _timer.Dispose();
 
-    private async Task RunAsync(HealthCheckRequest request, TimeProvider time, CancellationToken ct)
+    private async Task RunAsync(HealthCheckRequest request, TimeProvider time)
     {
-        using var timer = new PeriodicTimer(request.Check.Interval, time);
-        using var stop = ct.Register(timer.Dispose);
         do
         {
             using var late = new CancellationTokenSource(request.Check.Interval, time);
             _isHealthy = await PassesAsync(request, late.Token);
         }
-        while (await timer.WaitForNextTickAsync(CancellationToken.None));
+        while (await _timer.WaitForNextTickAsync(CancellationToken.None));
     }
 
     private async Task<bool> PassesAsync(HealthCheckRequest request, CancellationToken ct)
