@@ -59,11 +59,9 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
             if (exec is not null)
                 return await new ExecSession(session.Api, session.Environment, exec).RunAsync($"{task.Id}", ct);
 
-            // A worker of an earlier release does not wait for us.
-            if (task.Observed.State == TaskState.Ready)
-                await new ExecSession(session.Api, session.Environment, new ExecRequest([]) { Attach = true }).RunAsync($"{task.Id}", ct);
-            else
-                await new LogReader(session, new LogQuery(Follow: true, null, null, null), new LogOutputOptions(ShowsTime: false, ShowsTask: false, IsRaw: false, IsJson: false)).RunAsync($"{task.Id}", isOfTask: true, ct);
+            await (task.Observed.State == TaskState.Ready
+                ? new ExecSession(session.Api, session.Environment, new ExecRequest([]) { Attach = true }).RunAsync($"{task.Id}", ct)
+                : ReadLogAsync(task, ct));
             var ended = await UntilAsync(t => t.State.IsTerminal(), ct);
             return ended.Observed.ExitCode ?? throw Failed(ended);
         }
@@ -73,6 +71,14 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
             if (exec is not null || ct.IsCancellationRequested)
                 await CancelAsync();
         }
+    }
+
+    // A worker of an earlier release does not wait for us, and no worker waits for long.
+    private Task<int> ReadLogAsync(TaskItem task, CancellationToken ct)
+    {
+        session.Printer.Warning("The container started before this command could attach to it. Its output is read from its log, which keeps only text.");
+        var style = new LogOutputOptions(ShowsTime: false, ShowsTask: false, IsRaw: false, IsJson: false);
+        return new LogReader(session, new LogQuery(Follow: true, null, null, null), style).RunAsync($"{task.Id}", isOfTask: true, ct);
     }
 
     /// <exception cref="CliException">The task has ended without having started.</exception>
