@@ -39,6 +39,9 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
     public async Task A_kill_inside_a_step_loses_nothing_and_doubles_nothing(string failpoint)
     {
         var ct = TestContext.Current.CancellationToken;
+
+        // What a failed case has left must not fail this one.
+        await AssertNothingStaysAsync(ct);
         await _server.Api.DeployAsync(Steady, Composes.Sleeper(replicas: 2), ct);
         await _server.UntilAsync(token => _server.IsInServiceAsync(Steady, token), Eventually.Patience, "steady is in service", ct);
         var steady = await _server.Cluster.StartsAsync(Steady, ct);
@@ -67,7 +70,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         await _server.UntilAsync(
             async token => (await _server.Cluster.ContainersAsync(token)).All(c => c.Stack == Steady)
                 && (await _server.Cluster.NetworksAsync(token)).All(n => n == $"{Steady}_default")
-                && (await _server.Api.StacksAsync(token)).Items.Count == 1,
+                && (await _server.Api.StacksAsync(token)).Items.All(s => s.Name == Steady),
             OrphansGoneWithin, "nothing of the removed stacks is left", ct);
     }
 }

@@ -7,6 +7,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// Clients on one machine ask by name, by published port and through the ingress, while tasks on all machines come and go.
 /// <c>./dev test-engines</c> runs it on newer engines, too.
 /// </summary>
+[Collection(nameof(Alone))]
 public sealed class MovingTasksTests
 {
     private const string Compose = """
@@ -64,8 +65,8 @@ public sealed class MovingTasksTests
         var rate = reports.Sum(report => double.Parse(report.Split("Requests/sec:")[1].Split('\n')[0], CultureInfo.InvariantCulture));
         TestContext.Current.TestOutputHelper?.WriteLine($"{rate:0} requests a second");
 
-        // Beside other tests, two cores do not answer as many.
-        Assert.InRange(rate, LongRun.IsAsked ? 500 : 50, 1000);
+        // Two slow cores do not answer as many.
+        Assert.InRange(rate, LongRun.IsAsked ? 500 : 250, 1000);
         File.Delete(moved);
 
         await AssertTasksWaitForLatePacketsAsync(cluster, stack);

@@ -26,7 +26,7 @@ public sealed class FaultsFirst : XunitTestFramework
         private static readonly Type[] Longest =
         [
             typeof(Transcripts.TranscriptTests), typeof(Corpus.WellKnownStacksTests), typeof(Hosts.PageTests), typeof(Hosts.MeshTests),
-            typeof(Operations.BadReleaseTests), typeof(Faults.KillLoopTests), typeof(Hosts.MovingTasksTests),
+            typeof(Operations.BadReleaseTests), typeof(Faults.KillLoopTests),
         ];
 
         private bool _areFaults;
