@@ -134,7 +134,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
             tx =>
             {
                 if (tx.State.FindUser(user) is null)
-                    return Refused($"User '{user}' not found. A token must belong to a user. List users with 'gantry user ls'.");
+                    return Refused($"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'.");
                 foreach (var old in tx.State.Credentials.Where(c => c.ExpiresAt <= now).ToList())
                     tx.Remove(old);
                 tx.Put(made);

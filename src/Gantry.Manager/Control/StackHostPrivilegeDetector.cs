@@ -18,7 +18,7 @@ internal static class StackHostPrivilegeDetector
     public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
     [
         .. stack.Services.SelectMany(s => OfContainer(s.Name, s.Container)),
-        .. stack.Services.SelectMany(s => OfImage(s.Name, s.Container.Image)),
+        .. stack.Services.SelectMany(s => OfImage(state, $"services.{s.Name}.image", s.Container.Image)),
         .. OfNetworks(stack.Networks),
         .. stack.Networks.Where(n => n.External).SelectMany(n => OfExternalNetwork(state, n.Name)),
         .. OfVolumes(stack.Volumes),
@@ -45,10 +45,20 @@ internal static class StackHostPrivilegeDetector
 
     public static IEnumerable<Privilege> Of(Snapshot state, Service service) => Of(state, service.Stack, service.Name, service.Container);
 
-    /// <summary>The engine sends requests to an image's registry: on loopback, that may be any program that trusts its own machine.</summary>
-    public static IEnumerable<Privilege> OfImage(string service, string image) => ImageReferenceParser.IsOnLoopbackHost(image) && ImageReferenceParser.HostOf(image) is var host
-        ? [Privilege.Of($"services.{service}.image: registry {host} on the node", "image.registry", host)]
-        : [];
+    /// <summary>
+    /// The engine sends requests to an image's registry, and wherever that or its DNS server sends it next: also to programs that
+    /// trust their own machine. So a registry is trusted only if it is the default one, or if a service uses it already.
+    /// </summary>
+    /// <param name="field">Where the image was named, for the refusal.</param>
+    public static IEnumerable<Privilege> OfImage(Snapshot state, string field, string image)
+    {
+        var host = ImageReferenceParser.HostOf(image);
+        if (ImageReferenceParser.IsOnLoopbackHost(image))
+            return [Privilege.Of($"{field}: registry {host} on the node", "image.registry", host)];
+        return host is ImageReferenceParser.DefaultHost or $"index.{ImageReferenceParser.DefaultHost}" || state.Services.Any(s => ImageReferenceParser.HostOf(s.Container.Image) == host)
+            ? []
+            : [Privilege.Of($"{field}: requests from the nodes to {host}, a registry that no service uses yet", "image.registry", host)];
+    }
 
     public static IEnumerable<Privilege> OfVolume(Snapshot state, string volume) => OfVolume(state, volume, state.FindVolume(volume)?.Spec.External == true);
 

@@ -55,7 +55,7 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor run, Encry
         request is { Image: null, EnvAdd: null, EnvRemove: null }
         || state.Find(id) is not { IsRemoved: false } service
             ? null
-            : caller.RefuseUse(StackHostPrivilegeDetector.Of(state, service)) ?? caller.RefuseReach(StackHostPrivilegeDetector.OfImage(service.Name, request.Image ?? ""));
+            : caller.RefuseUse(StackHostPrivilegeDetector.Of(state, service)) ?? caller.RefuseReach(StackHostPrivilegeDetector.OfImage(state, $"services.{service.Name}.image", request.Image ?? ""));
 
     private static string Words(Service service, Service next)
     {

@@ -9,8 +9,8 @@ public static class ImageReferenceParser
     public const string DefaultHost = "docker.io";
 
     /// <summary>
-    /// The registry's host. The first part of the name is a host if it contains a dot or a port, or is localhost;
-    /// otherwise the engine's default registry is used.
+    /// The registry's host. The first part of the name is a host if it contains a dot, a port or a capital letter, or is
+    /// localhost; otherwise the engine's default registry is used.
     /// </summary>
     public static string HostOf(string image)
     {
@@ -18,7 +18,7 @@ public static class ImageReferenceParser
         if (slash < 0)
             return DefaultHost;
         var first = image[..slash];
-        return first == "localhost" || first.AsSpan().IndexOfAny('.', ':') >= 0 ? first : DefaultHost;
+        return first == "localhost" || first.Any(c => c is '.' or ':' || char.IsAsciiLetterUpper(c)) ? first : DefaultHost;
     }
 
     /// <summary>Whether the registry is given as the machine itself, in any of the ways to write that.</summary>

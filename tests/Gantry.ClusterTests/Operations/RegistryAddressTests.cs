@@ -1,16 +1,51 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
+using Gantry.Client;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>S31: a registry's name is judged by the address that it has on the node.</summary>
+/// <summary>S31: who may only deploy cannot choose where nodes send requests, and a registry's name is judged by the address that it has on the node.</summary>
 public sealed class RegistryAddressTests(LocalEngine engine)
 {
     private const int DeploymentFailed = 4;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_deployer_gets_no_connection_to_a_program_on_the_node_neither_directly_nor_by_a_registry_of_their_own()
+    {
+        await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath), Ct);
+        await server.UntilItsNodeIsReadyAsync(Ct);
+        using var program = TcpListener.Create(0);
+        program.Start();
+        var port = ((IPEndPoint)program.LocalEndpoint).Port;
+        var admin = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
+        (await admin.RunAsync(Ct, "user", "create", "ci", "--role", "deployer", "--no-password")).Expect(0);
+        var token = (await admin.RunAsync(Ct, "token", "create", "ci", "--user", "ci")).Expect(0).Output.Trim();
+        var authority = Path.Combine(server.Folder, "ca.pem");
+        await File.WriteAllTextAsync(authority, new CliContextFile(server.ConfigPath).Load().Contexts.Single().CertificateAuthority, Ct);
+        var deployer = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = server.Https.ToString().TrimEnd('/'), ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = token };
+        var compose = Path.Combine(server.Folder, "compose.yaml");
+
+        // The node's own check lets the machine's name pass. It stands for a registry that redirects, or whose name changes its address.
+        foreach (var host in (string[])["127.0.0.1", "0.0.0.0", "2130706433", "0x7f000001", "localhost", Dns.GetHostName()])
+            Assert.Contains($"--allow-add 'image.registry={host}:{port}'", (await PlanAsync(deployer, host)).Errors, StringComparison.Ordinal);
+        Assert.False(program.Pending());
+
+        var allowed = PlanAsync(admin, "127.0.0.1");
+        (await program.AcceptSocketAsync(Ct).AsTask().WaitAsync(Eventually.Patience, Ct)).Dispose();
+        program.Stop();
+        await allowed;
+
+        async Task<CommandOutcome> PlanAsync(GantryCommand user, string host)
+        {
+            await File.WriteAllTextAsync(compose, $"services: {{web: {{image: '{host}:{port}/app:1'}}}}", Ct);
+            return await user.RunAsync(Ct, "deploy", "asked", "-f", compose, "--dry-run", "--resolve-image", "always");
+        }
+    }
 
     [Fact]
     public async Task A_name_for_loopback_or_link_local_is_no_registry_unless_the_nodes_administrator_chose_it()

@@ -94,6 +94,9 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     [InlineData("169.254.1.1/app:1")]
     [InlineData("169.254.1.1:5000/app")]
     [InlineData("[fe80::1]:5000/app")]
+    [InlineData("2851995905:5000/app")]
+    [InlineData("0xa9fe0101:5000/app")]
+    [InlineData("[::ffff:169.254.1.1]:5000/app")]
     public async Task A_link_local_address_is_no_registry(string image)
     {
         var pulled = await Assert.ThrowsAsync<EngineException>(async () => await Images.PullAsync(image, platform: null, login: null, Ct).ToListAsync(Ct));

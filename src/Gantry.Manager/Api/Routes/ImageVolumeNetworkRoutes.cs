@@ -5,6 +5,7 @@ using Gantry.Manager.Control;
 using Gantry.Model.Api;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api.Routes;
 
@@ -23,7 +24,10 @@ internal static class ImageVolumeNetworkRoutes
             "Returns the digest that an image's tag points to in its registry, or why it is unknown.",
             async (http, ct) =>
             {
-                var found = await api.Commands.Images.ResolveAsync(http.QueryText("name") ?? throw ApiProblemFactory.InvalidRequest("name is missing."), [], ct);
+                var image = http.QueryText("name") ?? throw ApiProblemFactory.InvalidRequest("name is missing.");
+                if (http.Features.GetRequiredFeature<Caller>().RefuseReach(StackHostPrivilegeDetector.OfImage(api.Store.Current, $"image {image}", image)) is { } forbidden)
+                    throw ApiProblemFactory.Forbidden(forbidden.Reason);
+                var found = await api.Commands.Images.ResolveAsync(image, [], ct);
                 return new ImageTagResolution(found.Digest, found.Problem);
             },
             ApiJsonContext.Default.ImageTagResolution,

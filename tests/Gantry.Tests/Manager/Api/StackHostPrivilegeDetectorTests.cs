@@ -35,6 +35,9 @@ public sealed class StackHostPrivilegeDetectorTests
         { "services: {web: {image: 'localhost:5000/a'}}", "services.web.image: registry localhost:5000 on the node" },
         { "services: {web: {image: '127.0.0.2:5000/a'}}", "services.web.image: registry 127.0.0.2:5000 on the node" },
         { "services: {web: {image: '0.0.0.0:5000/a'}}", "services.web.image: registry 0.0.0.0:5000 on the node" },
+        { "services: {web: {image: '2130706433:5000/a'}}", "services.web.image: registry 2130706433:5000 on the node" },
+        { "services: {web: {image: '0x7f000001:5000/a'}}", "services.web.image: registry 0x7f000001:5000 on the node" },
+        { "services: {web: {image: 'registry.example/a'}}", "services.web.image: requests from the nodes to registry.example" },
         { Web("gpus: all"), "services.web.devices: of driver any" },
         { Web("privileged: true"), "services.web.privileged: true" },
         { Web("cap_add: [ALL]"), "services.web.cap_add: ALL" },
@@ -198,6 +201,28 @@ public sealed class StackHostPrivilegeDetectorTests
         using var answer = await rig.SendAsync(new HttpMethod(method), path, body);
 
         Assert.Equal(expected, answer.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("index.docker.io/library/mine", true)]
+    [InlineData("used.example/mine", true)]
+    [InlineData("used.example:8443/mine", false)]
+    [InlineData("new.example/mine", false)]
+    [InlineData("Registry/mine", false)]
+    [InlineData("localhost:5000/mine", false)]
+    [InlineData("[::1]:5000/mine", false)]
+    [InlineData("[::ffff:127.0.0.1]:5000/mine", false)]
+    public async Task They_send_the_nodes_only_to_registries_that_are_in_use_and_not_on_loopback(string image, bool isAllowed)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await PutAsync(rig, "services: {web: {image: used.example/a}, local: {image: 'localhost:5000/a'}}", "")).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenAsync(state => state.Services.Count() == 2);
+        rig.Rights = AccessLevel.Write;
+
+        using var asked = await rig.SendAsync(HttpMethod.Get, $"/v1/images/digest?name={Uri.EscapeDataString(image)}");
+        using var updated = await rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/update?dryRun=true", $$"""{"image":"{{image}}"}""");
+
+        Assert.All([asked, updated], answer => Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, answer.StatusCode));
     }
 
     [Fact]
