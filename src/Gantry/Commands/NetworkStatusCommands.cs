@@ -33,10 +33,17 @@ internal static class NetworkStatusCommands
                 foreach (var finding in s.Findings)
                     session.Printer.Line(finding.Text);
                 if (s.Findings.Count == 0)
-                    session.Printer.Line($"{name ?? "All services"}: DNS names and virtual IPs point to the running replicas on {(s.Nodes.Count == 1 ? "the node" : $"all {s.Nodes.Count} nodes")}.");
+                    session.Printer.Line($"{name ?? "All services"}: DNS names and virtual IPs point to the running replicas on {CheckedNodes(s)}.");
             });
-            return status.Findings.Count == 0 ? ExitCode.Ok : ExitCode.Error;
+            return status.Findings.Count > 0 ? ExitCode.Error : status.Missing.Count > 0 ? ExitCode.Partial : ExitCode.Ok;
         });
+
+        static string CheckedNodes(ClusterNetworkStatus status) => (status.Nodes.Count, status.Missing.Count) switch
+        {
+            (1, 0) => "the node",
+            (var all, 0) => $"all {all} nodes",
+            var (answered, missing) => $"{answered} of {answered + missing} nodes",
+        };
     }
 
     /// <param name="service">Full name; null for all.</param>

@@ -31,11 +31,12 @@ public sealed class NetworkConsistencyCheckTests
         Assert.Contains("to 10.128.64.9,", FindingOf(right with { Ingress = [new("shop_web", ["10.128.64.9"])] }), StringComparison.Ordinal);
         Assert.Contains("ingress", FindingOf(right with { Ingress = [new("shop_web", [])] }), StringComparison.Ordinal);
         Assert.Contains("is away", FindingOf(right with { IngressProblem = "It is away." }), StringComparison.Ordinal);
+        Assert.Contains("over the mesh", FindingOf(StatusWith([]) with { Peers = [right.Peers[0] with { RoundTripMilliseconds = null }] }), StringComparison.Ordinal);
         Assert.Contains("no container there", FindingOf(new NodeNetworkStatus([], [], []) { Node = "busy" }), StringComparison.Ordinal);
 
         string FindingOf(NodeNetworkStatus status) => Assert.Single(NetworkConsistencyCheck.Of(rig.State, [status])).Text;
     }
 
     private static NodeNetworkStatus StatusWith(IReadOnlyList<string> names) =>
-        new([new MeshPeer("busy", null, null, 0, 0, RoundTripMilliseconds: 1, 1420)], [new ServiceEndpointStatus(Network, "shop_web", names, null, [])], []) { Node = "asker" };
+        new([new MeshPeer("busy", null, null, 0, 0, RoundTripMilliseconds: 1, 1420)], [new ServiceEndpointStatus(Network, "shop_web", names, null, [])], []) { Node = "client" };
 }
