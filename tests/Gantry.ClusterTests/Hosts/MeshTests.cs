@@ -1,4 +1,8 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
@@ -35,6 +39,7 @@ public sealed class MeshTests
             image: busybox:1.36
             command: ["sh", "-c", "echo fixed >/index.html; exec httpd -f -p 8080 -h /"]
             networks: {default: {ipv4_address: 172.29.0.77}}
+            ports: ["8053:5353/udp"]
         networks:
           default: {ipam: {config: [{subnet: 172.29.0.0/24}]}}
         """;
@@ -63,6 +68,8 @@ public sealed class MeshTests
             deploy: {replicas: 3, placement: {max_replicas_per_node: 1}}
         """;
 
+    private static readonly TimeSpan RepairedWithin = TimeSpan.FromSeconds(5);
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -90,19 +97,23 @@ public sealed class MeshTests
         Assert.Equal(["17:51820", "6:4000", $"6:{Port}", $"6:{OtherPort}"], seen.Select(s => $"{s.Protocol}:{s.Port}").Distinct().Order(StringComparer.Ordinal));
         Assert.Subset(machines.Select(m => m.Address).ToHashSet(), seen.SelectMany(s => new[] { s.From, s.To }).ToHashSet());
 
-        // What others change is put right again.
-        await machines[1].Network.RunAsync(Ct, "sh", "-c", "nft delete table ip $(nft list tables | grep -o 'gantry_.*')");
+        await AssertUdpPortIsOnEveryMachineAsync(cluster, own);
+
+        // What others change is put right again, within five seconds.
+        var table = await machines[1].Network.RunAsync(Ct, "sh", "-c", "table=$(nft list tables | grep -o 'gantry_.*'); nft delete table ip $table && echo $table");
+        await Eventually.HoldsAsync(
+            async ct => (await machines[1].Network.RunAsync(ct, "nft", "list", "tables", "ip")).Contains(table, StringComparison.Ordinal), RepairedWithin, () => cluster.StoryAsync("the table is back"), Ct);
         await Eventually.HoldsAsync(
             async ct => (await cluster.GantryAsync(ct, "network", "check")).ExitCode == 0 && (await cluster.GantryAsync(ct, "events")).Output.Contains("node.rules_repaired", StringComparison.Ordinal),
             Eventually.Patience,
             () => cluster.StoryAsync("the packet rules are repaired"),
             Ct);
 
-        // The same for the mesh, within five seconds.
+        // The same for the mesh.
         var events = await RepairsAsync();
         await machines[1].Network.RunAsync(Ct, "sh", "-c", $"link={MeshLink}; wg set $link peer $(wg show $link peers | head -n 1) remove");
         await Eventually.HoldsAsync(
-            async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2", TimeSpan.FromSeconds(5), () => cluster.StoryAsync("the mesh is repaired"), Ct);
+            async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2", RepairedWithin, () => cluster.StoryAsync("the mesh is repaired"), Ct);
         await Eventually.HoldsAsync(async _ => await RepairsAsync() > events, Eventually.Patience, () => cluster.StoryAsync("an event tells of the repair"), Ct);
 
         // Without a virtual address, the name is that of the replicas.
@@ -198,9 +209,13 @@ public sealed class MeshTests
             Eventually.Patience,
             () => cluster.StoryAsync("the mesh has the endpoint behind the router, and the MTU of the path"),
             Ct);
+
+        // As where a firewall drops ICMP: nobody tells the sender that its packets are too large.
+        foreach (var machine in cluster.Lab.Machines)
+            await machine.Network.RunAsync(Ct, "iptables", "-w", "-I", "OUTPUT", "-p", "icmp", "--icmp-type", "fragmentation-needed", "-j", "DROP");
         var size = await ShellAsync(first, stack, "wc -c </bin/busybox");
         foreach (var address in addresses)
-            Assert.Equal(size, await ShellAsync(first, stack, $"wget -q -O - http://{address}:{Port}/bin/busybox | wc -c"));
+            Assert.Equal(size, await ShellAsync(first, stack, $"timeout 60 wget -q -O - http://{address}:{Port}/bin/busybox | wc -c"));
 
         // The container on the other machine sees who asked.
         var client = (await ShellAsync(first, stack, "ip -o -4 address show scope global | awk -F'[ /]+' '{ print $4 }'")).Split('\n');
@@ -208,6 +223,25 @@ public sealed class MeshTests
         var requests = log.Where(l => l.Contains("/bin/busybox", StringComparison.Ordinal)).ToList();
         Assert.Equal(2, requests.Count);
         Assert.All(requests, request => Assert.Contains(client, address => request.Contains($"{address}]", StringComparison.Ordinal)));
+    }
+
+    // Debian's busybox has no UDP server: the test answers from inside the container's network.
+    private static async Task AssertUdpPortIsOnEveryMachineAsync(LabCluster cluster, string stack)
+    {
+        var (engine, container) = cluster.Lab.Machines.SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c)).Single(of => of.c.Name.StartsWith($"{stack}-fixed", StringComparison.Ordinal));
+        using var server = NetworkNamespace.Open($"/proc/{await engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", container.Id)}/ns/net", SocketType.Dgram, ProtocolType.Udp);
+        server.Bind(new IPEndPoint(IPAddress.Any, 5353));
+        var buffer = new byte[100];
+        foreach (var machine in cluster.Lab.Machines)
+        {
+            // Connected, so it takes an answer only from the address that it asked.
+            using var client = NetworkNamespace.Open($"/run/netns/{cluster.Lab.Switch.Neighbour.Name}", SocketType.Dgram, ProtocolType.Udp);
+            await client.ConnectAsync(IPAddress.Parse(machine.Address), 8053, Ct);
+            await client.SendAsync("question"u8.ToArray(), Ct);
+            var asked = await server.ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0), Ct).AsTask().WaitAsync(Eventually.Patience, Ct);
+            await server.SendToAsync("answer"u8.ToArray(), asked.RemoteEndPoint, Ct);
+            Assert.Equal("answer", Encoding.ASCII.GetString(buffer, 0, await client.ReceiveAsync(buffer, Ct).AsTask().WaitAsync(Eventually.Patience, Ct)));
+        }
     }
 
     /// <summary>A neighbour of the machines that sends to containers by way of one of them gets no answer.</summary>

@@ -33,6 +33,8 @@ public sealed class MovingTasksTests
 
     private const double AskedAfterwards = 4;
 
+    private const int Connections = 13;
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     /// <summary>How long after a partition has ended a request may still fail, on either side of it, in seconds.</summary>
@@ -60,13 +62,7 @@ public sealed class MovingTasksTests
         await machines[2].Engine.DockerAsync(Ct, "exec", ClientOn(machines[2], stack), "touch", "/moved");
         if (await Task.WhenAll(clients) is not ["", "", ""] and var failures)
             Assert.Fail(await cluster.StoryAsync($"Lost by port, ingress and name, until {Uptime()}:\n{string.Join("\n--\n", failures)}"));
-        var reports = await Task.WhenAll(load);
-        Assert.All(reports, report => Assert.DoesNotMatch("Socket errors|Non-2xx", report));
-        var rate = reports.Sum(report => double.Parse(report.Split("Requests/sec:")[1].Split('\n')[0], CultureInfo.InvariantCulture));
-        TestContext.Current.TestOutputHelper?.WriteLine($"{rate:0} requests a second");
-
-        // Two slow cores do not answer as many.
-        Assert.InRange(rate, LongRun.IsAsked ? 500 : 250, 1000);
+        AssertNoneLost(await Task.WhenAll(load));
         File.Delete(moved);
 
         await AssertTasksWaitForLatePacketsAsync(cluster, stack);
@@ -77,20 +73,37 @@ public sealed class MovingTasksTests
         // The engine is slow to say that a container has ended; here it says nothing at all.
         var (host, killed) = machines.Take(2).SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c)).First(of => of.c.Slot.StartsWith($"{stack}_web", StringComparison.Ordinal));
         var process = int.Parse(await host.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", killed.Id), CultureInfo.InvariantCulture);
+        var throughIngress = Load(machines[2], [], machines[2].Address, moved, connections: 3 * Connections);
+        await FaultRun.PassAsync(TimeSpan.FromSeconds(1), Ct);
         host.Freeze();
         HostProcesses.Signal(HostProcesses.Kill, [process]);
         var since = Uptime();
         var enough = $"[ $(cut -d. -f1 /proc/uptime) -ge {since + AskedAfterwards:0} ]";
         var losses = await Task.WhenAll(Clients(machines[2], stack, enough, enough));
         var lost = string.Join('\n', losses);
+        await File.WriteAllTextAsync(moved, "", Ct);
+        var report = await throughIngress;
+        File.Delete(moved);
         host.Thaw();
 
         // The ingress tries another task.
+        AssertNoneLost([report]);
         Assert.Equal("", losses[1]);
         Assert.DoesNotContain(lost.Split('\n', StringSplitOptions.RemoveEmptyEntries), l => double.Parse(l.Split(' ')[0], CultureInfo.InvariantCulture) > since + Noticed);
 
         async Task GantryAsync(params string[] args) =>
             (await cluster.GantryAsync(Ct, args)).Expect(0);
+    }
+
+    /// <param name="reports">Those of wrk.</param>
+    private static void AssertNoneLost(string[] reports)
+    {
+        Assert.All(reports, report => Assert.DoesNotMatch("Socket errors|Non-2xx", report));
+        var rate = reports.Sum(report => double.Parse(report.Split("Requests/sec:")[1].Split('\n')[0], CultureInfo.InvariantCulture));
+        TestContext.Current.TestOutputHelper?.WriteLine($"{rate:0} requests a second");
+
+        // Two slow cores do not answer as many.
+        Assert.InRange(rate, LongRun.IsAsked ? 500 : 250, 1000);
     }
 
     private static async Task AssertTasksWaitForLatePacketsAsync(LabCluster cluster, string stack)
@@ -149,14 +162,14 @@ public sealed class MovingTasksTests
         var client = ClientOn(machine, stack);
         var address = (await machine.Engine.DockerAsync(Ct, "exec", client, "nslookup", "-type=a", "web")).Split(' ')[^1].Trim();
         string[] inside = ["nsenter", "-n", "-t", await machine.Engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client)];
-        return [Run([], $"{machine.Address}:8080"), Run([], machine.Address), Run(inside, $"{address}:8080")];
-
-        Task<string> Run(string[] enter, string target) => machine.Network.RunAsync(Ct, [.. enter, "sh", "-c", $"""
-            script=$(mktemp); echo 'function delay() return 40 end' >$script
-            wrk -t 1 -c 13 -d 20m --timeout 10s -s $script -H 'Host: moving.test' http://{target}/ & load=$!
-            until [ -e {until} ]; do sleep 0.2; done; kill -INT $load; wait $load; rm $script
-            """]);
+        return [Load(machine, [], $"{machine.Address}:8080", until), Load(machine, [], machine.Address, until), Load(machine, inside, $"{address}:8080", until)];
     }
+
+    private static Task<string> Load(LabMachine machine, string[] enter, string target, string until, int connections = Connections) => machine.Network.RunAsync(Ct, [.. enter, "sh", "-c", $"""
+        script=$(mktemp); echo 'function delay() return 40 end' >$script
+        wrk -t 1 -c {connections} -d 20m --timeout 10s -s $script -H 'Host: moving.test' http://{target}/ & load=$!
+        until [ -e {until} ]; do sleep 0.2; done; kill -INT $load; wait $load; rm $script
+        """]);
 
     /// <param name="isOver">A shell condition.</param>
     /// <returns>For each client a line for each request that was not answered: when it began, in seconds since the machine's start, and why.</returns>
@@ -168,7 +181,7 @@ public sealed class MovingTasksTests
     ];
 
     private static string Asking(string wget, string isOver) =>
-        $"until {isOver}; do read now rest </proc/uptime; why=$(timeout 10 {wget} -q -O /dev/null 2>&1) || echo $now exit $? $why; done";
+        $"until {isOver}; do read now rest </proc/uptime; why=$(timeout 10 {wget} -q -O /dev/null 2>&1) || echo $now exit $? $why; sleep 0.02; done";
 
     private static string ClientOn(LabMachine machine, string stack) =>
         machine.Engine.Running().Single(c => c.Name.StartsWith($"{stack}-client", StringComparison.Ordinal)).Id;

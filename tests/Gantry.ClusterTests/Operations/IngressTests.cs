@@ -95,7 +95,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task Neither_a_restart_of_the_worker_nor_a_new_ingress_process_cuts_an_answer()
+    public async Task Neither_a_restart_of_the_worker_nor_an_upgrade_cuts_an_answer()
     {
         (await DeployAsync("v1")).Expect(0);
         await UntilAnsweredAsync("v1");
@@ -106,9 +106,13 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
         await shared.Process.TerminateAsync(Ct);
         await shared.Process.StartAgainAsync(Ct);
+        Assert.Equal("v1", await GetAsync("/"));
+        Assert.Equal(old, ProcessOf(folder));
 
-        // As the worker does after an upgrade.
-        await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
+        // A binary with another time counts as an upgrade.
+        await shared.Process.TerminateAsync(Ct);
+        await HostTool.RunAsync(Ct, "touch", GantryBinary.Path);
+        await shared.Process.StartAgainAsync(Ct);
         await shared.Process.UntilAsync(_ => Task.FromResult(ProcessOf(folder) != old), Eventually.Patience, "another process answers", Ct);
         Assert.Equal("v1", await GetAsync("/"));
         foreach (var container in await shared.Process.Cluster.RunningAsync(_stack, Ct))
@@ -149,11 +153,8 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
         var log = Path.Combine(shared.Process.DataDirectory, "ingress-access.log");
         await shared.Process.UntilAsync(async ct => File.Exists(log) && (await File.ReadAllTextAsync(log, ct)).Contains($"{_stack}_web", StringComparison.Ordinal), Eventually.Patience, "the requests are logged", Ct);
-        await shared.Process.UntilAsync(
-            async ct => (await _http.GetStringAsync(new Uri(shared.Process.Telemetry, "/metrics"), ct)).Split('\n').Any(l => l.StartsWith("gantry_ingress_requests_total", StringComparison.Ordinal) && l.Contains(_stack, StringComparison.Ordinal)),
-            Eventually.Patience,
-            "the requests are counted",
-            Ct);
+        await UntilCountedAsync("gantry_ingress_requests_total");
+        await UntilCountedAsync("gantry_ingress_seconds_total");
         (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
         (await RunAsync("certificate", "rm", _stack)).Expect(0);
     }
@@ -182,6 +183,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         (await RunAsync("service", "scale", $"{_stack}_web=0")).Expect(0);
 
         await UntilAnsweredAsync($"503: Service {_stack}_web has no ready task.");
+        await UntilCountedAsync("gantry_ingress_failures_total");
     }
 
     [Fact]
@@ -282,6 +284,13 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
     private Task<TimeSpan> UntilAnsweredAsync(string expected) =>
         shared.Process.UntilAsync(async _ => await GetAsync("/") == expected, Eventually.Patience, $"the ingress answers {expected}", Ct);
+
+    private Task<TimeSpan> UntilCountedAsync(string metric) => shared.Process.UntilAsync(
+        async ct => (await _http.GetStringAsync(new Uri(shared.Process.Telemetry, "/metrics"), ct)).Split('\n')
+            .Any(l => l.StartsWith($"{metric}{{service=\"{_stack}_web\"", StringComparison.Ordinal) && double.Parse(l.Split(' ')[^1], CultureInfo.InvariantCulture) > 0),
+        Eventually.Patience,
+        $"{metric} counts the requests",
+        Ct);
 
     private async Task<IngressRuntimeFolder> FolderAsync() => new($"/run/gantry/ingress/{(await shared.Process.Api.NodesAsync(Ct)).Items[0].Id}");
 
