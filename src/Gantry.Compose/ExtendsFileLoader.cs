@@ -14,15 +14,15 @@ internal sealed class ExtendsFileLoader(Bundle bundle, InterpolationStage interp
 
     /// <param name="path">Normalized, relative to the project folder.</param>
     /// <returns>In long forms, with paths relative to the project folder; null, with a problem, if there is no such file.</returns>
-    public YamlNode.Mapping? Load(string path, YamlValue asker)
+    public YamlNode.Mapping? Load(string path, YamlValue reference)
     {
         if (_read.TryGetValue(path, out var known))
             return known;
         var file = bundle.FindCompose(path);
         if (RemoteComposePathDetector.Is(path))
-            asker.Error("remote_file", $"{asker.Path} refers to {ComposeProblemCollector.Quote(path)}, but Gantry does not download files.", "Download the file and use its local path.");
+            reference.Error("remote_file", $"{reference.Path} refers to {ComposeProblemCollector.Quote(path)}, but Gantry does not download files.", "Download the file and use its local path.");
         else if (file is null)
-            asker.Error("file_missing", $"File {ComposeProblemCollector.Quote(path)} not found (referenced in {asker.Path}).", "Create the file, or correct its path in `file:`.");
+            reference.Error("file_missing", $"File {ComposeProblemCollector.Quote(path)} not found (referenced in {reference.Path}).", "Create the file, or correct its path in `file:`.");
         return _read[path] = file is null ? null : Read(file, PathNormalizer.FolderOf(path));
     }
 

@@ -107,7 +107,7 @@ internal sealed partial class NodeTaskReconciler(
                 await ApplyAsync(assignments, ct);
                 break;
             case NodeTaskReconcilerMessage.ContainerChanged(var task):
-                _runners.GetValueOrDefault(task)?.Runner.Nudge();
+                _runners.GetValueOrDefault(task)?.Runner.MarkStale();
                 break;
             case NodeTaskReconcilerMessage.Resync:
                 await CompareAsync(ct);
@@ -242,7 +242,7 @@ internal sealed partial class NodeTaskReconciler(
             var known = running.Runner.Container;
             var found = containers.GetValueOrDefault(id);
             if (known?.Id != found?.Id || known?.Phase != found?.Phase || running.Runner.IsMissed)
-                running.Runner.Nudge();
+                running.Runner.MarkStale();
         }
 
         RemoveOrphans(containers, ct);

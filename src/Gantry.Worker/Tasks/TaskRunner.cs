@@ -66,7 +66,7 @@ internal sealed partial class TaskRunner(
     public bool TryRelease() => _client.TryOpen(_wake.Signal);
 
     /// <summary>Tells the runner that the container has changed.</summary>
-    public void Nudge()
+    public void MarkStale()
     {
         _isStale = true;
         _wake.Signal();

@@ -44,7 +44,7 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
 
     /// <param name="pipes">What each command said, in order.</param>
     /// <param name="terminals">The same on a terminal.</param>
-    public string Tell(IReadOnlyList<Said> pipes, IReadOnlyList<Said> terminals)
+    public string Render(IReadOnlyList<Said> pipes, IReadOnlyList<Said> terminals)
     {
         var told = new StringBuilder();
         var command = 0;

@@ -44,7 +44,7 @@ public sealed class TranscriptTests(Stages stages) : IClassFixture<Stages>
 
         var (pipes, terminal) = await stages.PlayAsync(story, ct);
 
-        await CompareAsync(path, text, story.Tell(pipes, terminal), ct);
+        await CompareAsync(path, text, story.Render(pipes, terminal), ct);
         return (story, terminal);
     }
 

@@ -46,11 +46,11 @@ public sealed class NodeAddressBlockAllocatorTests
         await DeployAsync(rig, "172.29.0.0/24", replicas: 2);
         Assert.Equal("172.29.0.0/28; 172.29.0.16/28", LeadingTo(rig));
 
-        await GiveAsync(rig, "n2", "172.29.0.5");
+        await ReportAddressAsync(rig, "n2", "172.29.0.5");
         Assert.Equal("172.29.0.0/30 172.29.0.4/32 172.29.0.6/31 172.29.0.8/29; 172.29.0.16/28 172.29.0.5/32", LeadingTo(rig));
 
         // As each replica of a global service with a fixed address has it: every node reaches its own.
-        await GiveAsync(rig, "n1", "172.29.0.5");
+        await ReportAddressAsync(rig, "n1", "172.29.0.5");
         Assert.Equal("172.29.0.0/30 172.29.0.4/32 172.29.0.6/31 172.29.0.8/29; 172.29.0.16/28", LeadingTo(rig));
     }
 
@@ -85,7 +85,7 @@ public sealed class NodeAddressBlockAllocatorTests
         await rig.DeployAsync(new StackSpec("shop", [web], [network], []));
     }
 
-    private static async Task GiveAsync(ChangeRig rig, string node, string address)
+    private static async Task ReportAddressAsync(ChangeRig rig, string node, string address)
     {
         var task = Assert.Single(rig.State.TasksOn(rig.State.FindNode(node)!.Id));
         await rig.Store.UpdateAsync(

@@ -53,7 +53,7 @@ public sealed class EngineAwayTests : IAsyncDisposable
         await WorkerNode.UntilAsync(() => !IsReached(task));
 
         // An event about something else comes first.
-        _worker.Tasks.Find(task.Id)!.Nudge();
+        _worker.Tasks.Find(task.Id)!.MarkStale();
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(1));
         Assert.False(IsReached(task));
     }

@@ -42,7 +42,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         await _worker.ReachesAsync(task, TaskState.Running);
 
         await _worker.Engine.Containers.PauseAsync(task.ContainerName, Ct);
-        runner.Nudge();
+        runner.MarkStale();
 
         Assert.Equal(TaskState.Running, (await _worker.SaysAsync(task, o => o.IsPaused)).State);
     }
@@ -104,7 +104,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var runner = _worker.Run(task);
         await _worker.ReachesAsync(task, TaskState.Running);
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(2));
-        runner.Nudge();
+        runner.MarkStale();
         await _worker.SaysAsync(task, o => o.Health == TaskHealth.Healthy);
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown });
@@ -214,7 +214,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var running = await _worker.ReachesAsync(task, TaskState.Running);
 
         await _worker.Engine.Containers.RemoveAsync(running.ContainerId ?? "", force: true, volumes: true, Ct);
-        runner.Nudge();
+        runner.MarkStale();
 
         var said = await _worker.ReachesAsync(task, TaskState.Failed);
         Assert.True(said.IsContainerGone);
@@ -233,7 +233,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         await _worker.ReachesAsync(task, TaskState.Running);
 
         _worker.Time.Advance(TimeSpan.FromSeconds(5));
-        runner.Nudge();
+        runner.MarkStale();
 
         var said = await _worker.ReachesAsync(task, state);
         Assert.Equal(exitCode, said.ExitCode);

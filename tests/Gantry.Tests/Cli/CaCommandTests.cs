@@ -5,7 +5,7 @@ using Gantry.Model.Nodes;
 namespace Gantry.Tests.Cli;
 
 /// <summary><c>gantry ca</c></summary>
-public sealed class CaTests
+public sealed class CaCommandTests
 {
     private const string Rotate = "POST /v1/ca/rotate";
     private static readonly DateTimeOffset Until = new(2036, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -7,7 +7,7 @@ using Gantry.Model.Tasks;
 namespace Gantry.Tests.Cli;
 
 /// <summary><c>--watch</c> on lists and on single things.</summary>
-public sealed class WatchTests
+public sealed class WatchOptionTests
 {
     private static readonly TaskItem First = Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.FromSeconds(8));
     private static readonly TaskItem Second = Canned.Task('b', 2, "pending", TaskState.Pending, TimeSpan.FromSeconds(3));

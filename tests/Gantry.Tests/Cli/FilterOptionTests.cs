@@ -6,7 +6,7 @@ using Gantry.Model.Tasks;
 namespace Gantry.Tests.Cli;
 
 /// <summary>What <c>--filter key=value</c> lets through.</summary>
-public sealed class FilterTests
+public sealed class FilterOptionTests
 {
     private static readonly EventItem OfTask = new("1.7", new ClusterEvent(Canned.Now, "task.failed", "shop_web.1: exit code 1")
     {
