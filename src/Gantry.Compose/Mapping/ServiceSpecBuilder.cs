@@ -186,7 +186,7 @@ internal sealed class ServiceSpecBuilder(
     {
         if (draft.Container.Dns is not { } dns || HasNetworkMode)
             return draft.Container.Dns;
-        var own = dns.Servers.Where(s => IPAddress.IsLoopback(IPAddress.Parse(s))).ToList();
+        var own = dns.Servers.Where(s => ImageReferenceParser.IsLoopback(IPAddress.Parse(s))).ToList();
         foreach (var server in own)
             _log.Warn(draft.Value.Position, "no_effect", $"{draft.Value.Path}.dns contains {server}, a loopback address: it refers to the container itself and is ignored.", "Use a DNS server that the node can reach, or remove the address.");
         var rest = dns with { Servers = [.. dns.Servers.Except(own)] };

@@ -29,12 +29,8 @@ internal sealed class DeployStackOperation(
     public async ValueTask<StackChangeReport> RunAsync(
         string name, DeployRequest request, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
     {
-        if (StackAdmissionChecks.NameProblem(name) is { } unusable)
+        if ((StackAdmissionChecks.NameProblem(name) ?? ProblemOf(request)) is { } unusable)
             return Refusal(new StackChangeOutcome.Rejected(unusable), dryRun);
-        if (request.ResolveImage is ImageTagResolutionMode.Unrecognized)
-            return Refusal(new StackChangeOutcome.Rejected("resolveImage must be 'changed', 'always' or 'never'."), dryRun);
-        if (request.Message?.Length > LongestMessage)
-            return Refusal(new StackChangeOutcome.Rejected($"The message has {request.Message.Length} characters; the limit is {LongestMessage}."), dryRun);
         request = WithKeptFiles(name, request);
         var outcome = readCompose(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
@@ -117,6 +113,18 @@ internal sealed class DeployStackOperation(
         var words = request.Message is { } message ? $": {message}" : ".";
         context.RecordEvent(EventType.StackDeployed, $"{context.Actor} deployed revision {to} of stack {spec.Name}{words}", spec.Name);
         return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id) { Warnings = [.. replaced, .. warnings] };
+    }
+
+    private static string? ProblemOf(DeployRequest request)
+    {
+        if (request.ResolveImage is ImageTagResolutionMode.Unrecognized)
+            return "resolveImage must be 'changed', 'always' or 'never'.";
+        if (request.Message?.Length > LongestMessage)
+            return $"The message has {request.Message.Length} characters; the limit is {LongestMessage}.";
+
+        // Nodes would pull anything else, from a registry that nobody has checked.
+        return request.Bundle.BuiltImages.Concat(request.Bundle.LocalImages).Where(i => !ImageReferenceParser.IsId(i.Value ?? ""))
+            .Select(i => $"The image of service '{i.Key}' in builtImages or localImages must be an image ID (sha256:…).").FirstOrDefault();
     }
 
     private StackChangeOutcome? Refused(Snapshot state, StackSpec spec, PreparedStackDeployment request, List<string> leftOut)

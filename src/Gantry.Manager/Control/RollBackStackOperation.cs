@@ -66,7 +66,9 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor run)
         {
             if (context.Tx.LastWorking(service) is not { } earlier)
                 return new StackChangeOutcome.Rejected($"Service '{service.FullName}' has no earlier working version to roll back to. To roll back the whole stack: gantry stack rollback {service.Stack} REVISION");
-            if (caller.RefuseReach(StackHostPrivilegeDetector.Of(context.Tx.State, service.Stack, service.Name, earlier.Container)) is { } forbidden)
+            var privileges = StackHostPrivilegeDetector.Of(context.Tx.State, service.Stack, service.Name, earlier.Container)
+                .Concat(StackHostPrivilegeDetector.OfEngineRequests(context.Tx.State, service.Name, earlier.Container));
+            if (caller.RefuseReach(privileges) is { } forbidden)
                 return forbidden;
             context.Tx.RollBack(service, earlier, $"{context.Actor} requested the rollback.", context.Now, isRequested: true);
             return context.MadeOf(service, DeploymentTrigger.Rollback, EventType.ServiceRolledBack, $"rolled {service.FullName} back to its version {earlier.Number}");

@@ -18,7 +18,7 @@ internal static class StackHostPrivilegeDetector
     public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
     [
         .. stack.Services.SelectMany(s => OfContainer(s.Name, s.Container)),
-        .. stack.Services.SelectMany(s => OfImage(state, $"services.{s.Name}.image", s.Container.Image)),
+        .. stack.Services.SelectMany(s => OfEngineRequests(state, s.Name, s.Container)),
         .. OfNetworks(stack.Networks),
         .. stack.Networks.Where(n => n.External).SelectMany(n => OfExternalNetwork(state, n.Name)),
         .. OfVolumes(stack.Volumes),
@@ -46,6 +46,18 @@ internal static class StackHostPrivilegeDetector
     public static IEnumerable<Privilege> Of(Snapshot state, Service service) => Of(state, service.Stack, service.Name, service.Container);
 
     /// <summary>
+    /// Where the engine itself connects for a container: its registry, and what its log driver names. The container gains no access
+    /// by that, so a shell in it needs no rule.
+    /// </summary>
+    public static IEnumerable<Privilege> OfEngineRequests(Snapshot state, string service, ContainerSpec container) =>
+    [
+        .. OfImage(state, $"services.{service}.image", container.Image),
+        .. container.Logging is { Driver: not ("json-file" or "local" or "none" or "journald") } logging
+            ? [OfDriver("logging", $"services.{service}.logging", logging.Driver, logging.Options)]
+            : (Privilege[])[],
+    ];
+
+    /// <summary>
     /// The engine sends requests to an image's registry, and wherever that or its DNS server sends it next: also to programs that
     /// trust their own machine. So a registry is trusted only if it is the default one, or if a service uses it already.
     /// </summary>
@@ -55,7 +67,7 @@ internal static class StackHostPrivilegeDetector
         var host = ImageReferenceParser.HostOf(image);
         if (ImageReferenceParser.IsOnLoopbackHost(image))
             return [Privilege.Of($"{field}: registry {host} on the node", "image.registry", host)];
-        return host is ImageReferenceParser.DefaultHost or $"index.{ImageReferenceParser.DefaultHost}" || state.Services.Any(s => ImageReferenceParser.HostOf(s.Container.Image) == host)
+        return host is ImageReferenceParser.DefaultHost or $"index.{ImageReferenceParser.DefaultHost}" || state.Services.Any(s => !s.IsRemoved && ImageReferenceParser.HostOf(s.Container.Image) == host)
             ? []
             : [Privilege.Of($"{field}: requests from the nodes to {host}, a registry that no service uses yet", "image.registry", host)];
     }
@@ -92,10 +104,10 @@ internal static class StackHostPrivilegeDetector
     }
 
     private static IEnumerable<Privilege> OfNetworks(IEnumerable<NetworkSpec> networks) =>
-        networks.Where(n => !n.IsBridge || n.Options.Count > 0).Select(n => OfDriver("networks", n.Name, n.Driver, n.Options));
+        networks.Where(n => !n.IsBridge || n.Options.Count > 0).Select(n => OfDriver("networks", $"networks.{n.Name}", n.Driver, n.Options));
 
     private static IEnumerable<Privilege> OfVolumes(IEnumerable<VolumeSpec> volumes) =>
-        volumes.Where(ReachesOut).Select(v => OfDriver("volumes", v.Name, v.Driver, v.Options)).Distinct();
+        volumes.Where(ReachesOut).Select(v => OfDriver("volumes", $"volumes.{v.Name}", v.Driver, v.Options)).Distinct();
 
     private static IEnumerable<Privilege> OfContainer(string service, ContainerSpec container) =>
         HostPrivilegeDetector.Of(container).Select(p => p with { Description = $"services.{service}.{p.Description}" });
@@ -106,10 +118,10 @@ internal static class StackHostPrivilegeDetector
     private static bool ReachesOut(VolumeSpec volume) =>
         volume.Driver != "local" || (volume.Options.Count > 0 && volume.Options.GetValueOrDefault("type") != "tmpfs");
 
-    private static Privilege OfDriver(string section, string name, string driver, IReadOnlyDictionary<string, string> options)
+    private static Privilege OfDriver(string section, string field, string driver, IReadOnlyDictionary<string, string> options)
     {
         List<string> pairs = [.. options.OrderBy(o => o.Key, StringComparer.Ordinal).Select(o => $"{o.Key}={o.Value}")];
-        return Privilege.Of($"{section}.{name}: driver {driver}{(pairs.Count > 0 ? $" with {string.Join(", ", pairs)}" : "")}", $"{section}.driver", string.Join(';', [driver, .. pairs]));
+        return Privilege.Of($"{field}: driver {driver}{(pairs.Count > 0 ? $" with {string.Join(", ", pairs)}" : "")}", $"{section}.driver", string.Join(';', [driver, .. pairs]));
     }
 }
 

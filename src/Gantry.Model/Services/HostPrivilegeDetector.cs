@@ -76,7 +76,7 @@ public sealed record Privilege(string Description, string Rule)
     private static readonly string[] RuleFields =
     [
         "cap_add", "cgroup", "cgroup_parent", "device_cgroup_rules", "devices", "devices.driver", "external.configs", "external.networks", "external.secrets", "external.volumes",
-        "image.registry", "ipc", "network_mode", "networks.driver", "pid", "post_start.privileged", "pre_stop.privileged", "privileged", "runtime", "secrets.driver", "security_opt", "sysctls",
+        "image.registry", "ipc", "logging.driver", "network_mode", "networks.driver", "pid", "post_start.privileged", "pre_stop.privileged", "privileged", "runtime", "secrets.driver", "security_opt", "sysctls",
         "userns_mode", "uts", "volumes", "volumes.driver",
     ];
 

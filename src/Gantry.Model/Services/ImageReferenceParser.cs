@@ -27,7 +27,9 @@ public static class ImageReferenceParser
         : $".{HostOf(image).Split(':')[0].TrimEnd('.')}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether a connection to this address goes to the machine itself, as it does for 0.0.0.0 and ::.</summary>
-    public static bool IsLoopback(IPAddress address) => IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+    public static bool IsLoopback(IPAddress address) => address.IsIPv4MappedToIPv6
+        ? IsLoopback(address.MapToIPv4())
+        : IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     /// <returns>The registry's IP address; null if it is given by a name.</returns>
     public static IPAddress? AddressOf(string image)
@@ -57,7 +59,7 @@ public static class ImageReferenceParser
     }
 
     /// <summary>Whether the text is an engine's image id, which no registry knows.</summary>
-    public static bool IsId(string image) => image.StartsWith("sha256:", StringComparison.Ordinal);
+    public static bool IsId(string image) => image.StartsWith("sha256:", StringComparison.Ordinal) && !image.Contains('/', StringComparison.Ordinal);
 
     /// <summary>Adds the default tag if there is none: a name alone would mean all tags of its repository.</summary>
     public static string WithTag(string image) =>

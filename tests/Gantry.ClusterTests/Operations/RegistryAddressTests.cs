@@ -15,7 +15,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_deployer_gets_no_connection_to_a_program_on_the_node_neither_directly_nor_by_a_registry_of_their_own()
+    public async Task A_deployer_gets_no_connection_to_a_program_on_the_node_neither_as_a_registry_nor_by_one_of_their_own()
     {
         await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath), Ct);
         await server.UntilItsNodeIsReadyAsync(Ct);

@@ -82,6 +82,7 @@ public sealed class ContainerKeyTests
     [InlineData("deploy: {rollback_config: {failure_action: rollback}}", "no_effect")]
     [InlineData("volumes: [{type: tmpfs, target: /b, tmpfs: {mode: 1777}}]", "decimal_mode")]
     [InlineData("dns: [127.0.0.11, '::1']", "no_effect")]
+    [InlineData("dns: [0.0.0.0, '::']", "no_effect")]
     public void Warns_of_what_has_no_effect(string lines, string code) =>
         Assert.Contains(Assert.IsType<ComposeReadResult.ValidStack>(ComposeText.Web(lines)).Warnings, p => p.Code == code);
 

@@ -14,7 +14,7 @@ namespace Gantry.Tests.Manager.Api;
 /// <summary>S24, S25, S31 and S55: who may change stacks and no more gets nothing of a node, neither through a stack nor through what somebody else deployed.</summary>
 public sealed class StackHostPrivilegeDetectorTests
 {
-    private const string Plain = "services: {web: {image: a, environment: {A: b}, volumes: ['v:/v', '/anonymous', {type: tmpfs, target: /t}], cap_add: [CHOWN], cap_drop: [ALL], security_opt: ['no-new-privileges:true'], sysctls: {net.core.somaxconn: 1}, ipc: private, network_mode: none}, beside: {image: a, network_mode: 'service:web'}}\nvolumes: {v: {}}";
+    private const string Plain = "services: {web: {image: a, environment: {A: b}, volumes: ['v:/v', '/anonymous', {type: tmpfs, target: /t}], cap_add: [CHOWN], cap_drop: [ALL], security_opt: ['no-new-privileges:true'], sysctls: {net.core.somaxconn: 1}, ipc: private, logging: {driver: local, options: {max-size: 1m}}, network_mode: none}, beside: {image: a, network_mode: 'service:web'}}\nvolumes: {v: {}}";
 
     public static TheoryData<string, string> Reaching => new()
     {
@@ -38,6 +38,8 @@ public sealed class StackHostPrivilegeDetectorTests
         { "services: {web: {image: '2130706433:5000/a'}}", "services.web.image: registry 2130706433:5000 on the node" },
         { "services: {web: {image: '0x7f000001:5000/a'}}", "services.web.image: registry 0x7f000001:5000 on the node" },
         { "services: {web: {image: 'registry.example/a'}}", "services.web.image: requests from the nodes to registry.example" },
+        { Web("logging: {driver: syslog, options: {syslog-address: 'tcp://127.0.0.1:514'}}"), "services.web.logging: driver syslog with syslog-address=tcp://127.0.0.1:514" },
+        { Web("logging: {driver: fluentd}"), "services.web.logging: driver fluentd" },
         { Web("gpus: all"), "services.web.devices: of driver any" },
         { Web("privileged: true"), "services.web.privileged: true" },
         { Web("cap_add: [ALL]"), "services.web.cap_add: ALL" },
@@ -225,11 +227,31 @@ public sealed class StackHostPrivilegeDetectorTests
         Assert.All([asked, updated], answer => Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, answer.StatusCode));
     }
 
-    [Fact]
-    public async Task Nobody_returns_to_what_they_may_not_deploy()
+    [Theory]
+    [InlineData("new.example/mine", true, HttpStatusCode.UnprocessableEntity)]
+    [InlineData("new.example/mine", false, HttpStatusCode.UnprocessableEntity)]
+    [InlineData("sha256:5000/mine", true, HttpStatusCode.UnprocessableEntity)]
+    [InlineData("sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", true, HttpStatusCode.OK)]
+    public async Task An_image_from_the_client_is_named_by_its_id_and_so_by_no_registry(string image, bool isBuilt, HttpStatusCode expected)
     {
         await using var rig = await ApiRig.StartAsync();
-        foreach (var compose in (string[])[Web("volumes: ['/etc:/h']"), Web("environment: {A: b}")])
+        rig.Rights = AccessLevel.Write;
+        var (request, images) = (ApiRig.Compose(Web("environment: {A: b}")), new Dictionary<string, string> { ["web"] = image });
+        request = request with { Bundle = isBuilt ? request.Bundle with { BuiltImages = images } : request.Bundle with { LocalImages = images } };
+
+        using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop?dryRun=true", JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest));
+
+        Assert.Equal(expected, answer.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("services: {web: {image: a, volumes: ['/etc:/h']}}")]
+    [InlineData("services: {web: {image: a, logging: {driver: fluentd}}}")]
+    [InlineData("services: {web: {image: 'localhost:5000/a'}}")]
+    public async Task Nobody_returns_to_what_they_may_not_deploy(string earlier)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        foreach (var compose in (string[])[earlier, Web("environment: {A: b}")])
         {
             (await PutAsync(rig, compose, "")).EnsureSuccessStatusCode().Dispose();
             await rig.WhenInServiceAsync("shop", 1);
@@ -270,7 +292,7 @@ public sealed class StackHostPrivilegeDetectorTests
         await rig.WhenAsync(state => state.Tasks.Any(t => t.Revision == 3 && t.NodeId is not null));
 
         var state = rig.Store.Current;
-        var told = NodeAssignments.For(SharedAssignments.Of(state), state.FindNode("n1")!.Id).Tasks.Values.Single(t => t.Revision == 3);
+        var told = NodeAssignments.For(ClusterWideAssignments.Of(state), state.FindNode("n1")!.Id).Tasks.Values.Single(t => t.Revision == 3);
         Assert.Equal(["pid: host", "volumes: /srv of the node"], told.GrantedAccess);
         Assert.Contains("privileged: true", HostPrivilegeDetector.Of(told.Container).Select(p => p.Description));
     }
