@@ -18,7 +18,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     DnsServer dns, PortRouteReconciler ports, PublishedBackendAddresses published, Action<ServiceDiscoveryState> learned, TimeProvider time, ILogger<ServiceDiscoveryReconciler> log) : BackgroundService
 {
     /// <summary>Interval for repairing rules: a restarting engine flushes the rules of others, and people do too.</summary>
-    private static readonly TimeSpan RepairPeriod = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan RepairPeriod = TimeSpan.FromSeconds(3);
 
     /// <summary>A port that a process occupied is published at most this long after the process ends.</summary>
     private static readonly TimeSpan HeldPeriod = TimeSpan.FromSeconds(2);

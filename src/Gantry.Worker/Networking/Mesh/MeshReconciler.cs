@@ -17,7 +17,7 @@ internal sealed partial class MeshReconciler(
     NodeId self, MeshInterface link, Func<IReadOnlyList<AssignedNetwork>> networks, Func<Task> made, Action<AppliedMeshConfig?> joined, TimeProvider time, ILogger<MeshReconciler> log)
     : BackgroundService
 {
-    private static readonly TimeSpan RepairPeriod = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan RepairPeriod = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
