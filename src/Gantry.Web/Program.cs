@@ -26,6 +26,6 @@ builder.Services.AddSingleton<BrowserTimeProvider>();
 builder.Services.AddSingleton<TimeProvider>(services => services.GetRequiredService<BrowserTimeProvider>());
 builder.Services.AddSingleton<GantryApiClient>();
 builder.Services.AddSingleton<ClusterStateCache>();
-builder.Services.AddScoped<UserActionRunner>();
+builder.Services.AddScoped<ButtonActionRunner>();
 builder.Services.AddScoped<StackDraftStorage>();
 await builder.Build().RunAsync();

@@ -200,7 +200,7 @@ internal static class UnsupportedKeys
 {
     private static readonly Dictionary<string, string> Hints = new()
     {
-        [".models"] = "Run the model as a separate service, and pass its address to the other services with `environment`.",
+        [".models"] = "Run the AI model as a separate service, and pass its address to the other services with `environment`.",
         ["networks.*.ipam.options"] = "Gantry assigns addresses itself: only use `config` with a `subnet`.",
         ["services.*.build.isolation"] = "Only supported for Windows containers: remove it.",
         ["services.*.build.secrets[].gid"] = "Set it in the Dockerfile: RUN --mount=type=secret,gid=…",
@@ -211,7 +211,7 @@ internal static class UnsupportedKeys
         ["services.*.credential_spec"] = "Only supported for Windows containers: remove it.",
         ["services.*.external_links"] = "Connect both services to an external network: they can reach each other by name there.",
         ["services.*.isolation"] = "Only supported for Windows containers: remove it.",
-        ["services.*.models"] = "Run the model as a separate service, and pass its address with `environment`.",
+        ["services.*.models"] = "Run the AI model as a separate service, and pass its address with `environment`.",
         ["services.*.networks.*.interface_name"] = "Remove it: it needs Docker API 1.49 (Docker Engine 28.1), but Gantry only supports API versions up to 1.48.",
         ["services.*.pre_start"] = "Run the command in a separate service, and depend on that service with `condition: service_completed_successfully`.",
         ["services.*.provider"] = "A provider is a program that runs on the client. Run it before the deploy, and pass its output with `environment`.",

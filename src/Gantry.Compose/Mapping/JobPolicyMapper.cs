@@ -57,7 +57,7 @@ internal static class JobPolicyMapper
         return policy with { MaxAttempts = job.Retries?.Value ?? policy.MaxAttempts, Delay = job.Backoff?.Value ?? policy.Delay };
 
         void Conflict(SourcePosition at, string key, string other) =>
-            service.Scope.Log.Error(at, "conflict", $"{service.Value.Path}.x-gantry.job.{key} differs from {other} in the restart policy of the service.", "Keep one of them.");
+            service.Scope.Log.Error(at, "conflict", $"{service.Value.Path}.x-gantry.job.{key} conflicts with {other} of the service's restart policy.", "Keep one of them.");
     }
 
     private static SourcePosition? WrittenCondition(ServiceDeclaration service)

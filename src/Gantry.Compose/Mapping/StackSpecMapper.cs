@@ -95,7 +95,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         {
             if (IsMisplacedKey(entry))
             {
-                log.Error(entry.KeyPosition, "wrong_indentation", $"{ComposeProblemCollector.Quote(entry.Key)} is used as the name of a service.", "It is a key of a service: indent it under its service.");
+                log.Error(entry.KeyPosition, "wrong_indentation", $"{ComposeProblemCollector.Quote(entry.Key)} is read as the name of a service, because it is directly under `services`.", "It is a key of a service: indent it under its service.");
                 continue;
             }
 

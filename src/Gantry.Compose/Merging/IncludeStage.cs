@@ -56,7 +56,7 @@ internal sealed class IncludeStage(
             return null;
         if (!budget.SpendInclude())
         {
-            item.Error("too_many_includes", $"Files are included more than {ComposeExpansionLimits.MaxIncludes} times.", "Check whether several files include the same files.");
+            item.Error("too_many_includes", $"Files are included more than {ComposeExpansionLimits.MaxIncludes} times.", "Check whether the same compose file is listed under `include` more than once, directly or through another file.");
             return null;
         }
 

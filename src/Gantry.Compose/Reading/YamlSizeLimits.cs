@@ -52,7 +52,7 @@ internal sealed class YamlSizeLimits
             throw new InvalidYamlException(
                 at,
                 "yaml_too_large",
-                $"With its aliases expanded the file has more than {MaxNodes:N0} values or {MaxCharacters / (1024 * 1024)} MiB of text.");
+                $"The file is too large once its YAML aliases (*name) are expanded: the limit is {MaxNodes:N0} values or {MaxCharacters / (1024 * 1024)} MiB of text.");
         }
     }
 }

@@ -42,6 +42,6 @@ internal static class ServiceOverrideFormatter
         }
 
         foreach (var name in overrides.EnvRemove.Where(environment.ContainsKey).Order(StringComparer.Ordinal))
-            yield return $"{service.FullName}: variable {name} (removed by update) restored from the compose file.";
+            yield return $"{service.FullName}: variable {name}, which 'gantry service update' had removed, is restored from the compose file.";
     }
 }

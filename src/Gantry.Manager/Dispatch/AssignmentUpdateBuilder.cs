@@ -28,7 +28,7 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
     public Task? NamesDue { get; private set; }
 
     /// <summary>Whether there is certainly nothing to send now.</summary>
-    public bool HoldsIn(SharedAssignments shared) =>
+    public bool HoldsIn(ClusterWideAssignments shared) =>
         _told is { } told && shared.State.Find(node) is not null && told.HoldsIn(shared, node) && (NamesDue is { IsCompleted: false } || told.HasNamesOf(shared))
         && !(IsAnnouncing && told.Tasks.Values.Any(t => t.IsAnnounced && IsEverywhere(t.Id)));
 
@@ -40,13 +40,13 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
     public bool Acknowledge(long version) => _applied.Acknowledge(version);
 
     /// <summary>Whether the node has applied the state of a revision, given by its number.</summary>
-    public bool HasApplied(SharedAssignments shared, long revision) =>
+    public bool HasApplied(ClusterWideAssignments shared, long revision) =>
         _applied.Reaches(revision)
         || (_told is { } told && NamesDue is null && told.HoldsIn(shared, node) && told.HasNamesOf(shared) && _applied.IsUpToDate);
 
     /// <returns>Everything the first time, later only the changes. Null: nothing changed for this node.</returns>
     /// <exception cref="WorkerConnectionException">The node was removed.</exception>
-    public Assignments? Next(SharedAssignments shared, CancellationToken ct)
+    public Assignments? Next(ClusterWideAssignments shared, CancellationToken ct)
     {
         if (shared.State.Find(node) is null)
             throw new WorkerConnectionException($"Node {node} was removed from the cluster.") { IsRefused = true };

@@ -30,7 +30,7 @@ internal sealed record NodeAssignments(
 
     private object? PortsMark { get; init; }
 
-    public static NodeAssignments For(SharedAssignments shared, NodeId node)
+    public static NodeAssignments For(ClusterWideAssignments shared, NodeId node)
     {
         var state = shared.State;
         var tasks = state.TasksOn(node).Where(t => t.State >= TaskState.Assigned && !t.Observed.IsContainerGone).ToList();
@@ -84,14 +84,14 @@ internal sealed record NodeAssignments(
     /// Quickly checks whether everything except DNS names is certainly unchanged. Called for a thousand nodes whenever
     /// one task changes.
     /// </summary>
-    public bool HoldsIn(SharedAssignments shared, NodeId node) =>
+    public bool HoldsIn(ClusterWideAssignments shared, NodeId node) =>
         Inputs == shared.Inputs
         && ReferenceEquals(TasksMark, shared.State.MarkOn(node))
         && ReferenceEquals(IngressMark, shared.Ingress.Mark)
         && ReferenceEquals(PortsMark, shared.Ports.Mark)
         && ReferenceEquals(Mesh, shared.Mesh.Mesh);
 
-    public bool HasNamesOf(SharedAssignments shared) => Networks.All(n => ReferenceEquals(n.Services, shared.Names.On(n.Spec.Name)));
+    public bool HasNamesOf(ClusterWideAssignments shared) => Networks.All(n => ReferenceEquals(n.Services, shared.Names.On(n.Spec.Name)));
 
     /// <summary>
     /// Returns the same assignments with the DNS names last sent to the node. Initially that is none: a reconnecting
@@ -165,7 +165,7 @@ internal sealed record NodeAssignments(
         return [.. Networks.Select(n => known.TryGetValue(n.Spec.Name, out var before) ? n.Since(before) : n)];
     }
 
-    private static AssignedNetwork Assigned(SharedAssignments shared, Network network, NodeId node)
+    private static AssignedNetwork Assigned(ClusterWideAssignments shared, Network network, NodeId node)
     {
         var subnet = network.Spec.External ? null : network.Subnets.GetValueOrDefault(node);
         return new AssignedNetwork(network.Spec, network.Stack, subnet, shared.Names.On(network.Name))

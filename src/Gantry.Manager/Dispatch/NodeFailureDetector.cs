@@ -70,7 +70,7 @@ internal static class NodeStateChangeWriter
             return;
         tx.AddEvent(plan.IsMassSilence
             ? new ClusterEvent(now, EventType.ClusterMassSilence, "More than half of the nodes became unreachable at once. This manager has probably lost its network connection, so it does not replace any tasks until a node responds. If a node is really gone, run 'gantry node declare-lost NODE'.")
-            : new ClusterEvent(now, EventType.ClusterSilenceOver, "Enough nodes are reachable again. Nodes that stay unreachable are now marked as down, and their tasks are replaced."));
+            : new ClusterEvent(now, EventType.ClusterSilenceOver, "Task replacement has resumed, after a pause because too many nodes were unreachable. Nodes that are still unreachable are now marked as down."));
     }
 
     /// <summary>Flapping nodes that have now been stable for long enough.</summary>

@@ -40,7 +40,7 @@ internal sealed class WorkerSessions(
     private readonly Lock _sharing = new();
     private int _isWaking;
     private int _looked;
-    private SharedAssignments? _shared;
+    private ClusterWideAssignments? _shared;
 
     public async Task<WorkerHelloResponse> HelloAsync(WorkerHello hello, CancellationToken ct)
     {
@@ -229,12 +229,12 @@ internal sealed class WorkerSessions(
     }
 
     /// <summary>The shared assignments for the newest snapshot, computed by the first session that needs them.</summary>
-    private SharedAssignments Shared()
+    private ClusterWideAssignments Shared()
     {
         lock (_sharing)
         {
             var state = store.Current;
-            return _shared?.State == state ? _shared : _shared = SharedAssignments.Of(state, _shared);
+            return _shared?.State == state ? _shared : _shared = ClusterWideAssignments.Of(state, _shared);
         }
     }
 

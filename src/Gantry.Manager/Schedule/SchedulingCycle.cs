@@ -25,7 +25,7 @@ internal sealed class SchedulingCycle
         _byName = new Lazy<NodeNameOrder>(() => NodeNameOrder.Of(Nodes));
         Scratch = new NodeSearchBuffers(Nodes.Length);
         Classes = new ComputedNodeClassCache(this);
-        SpreadMaps = new SpreadTreeCache(this);
+        SpreadMaps = new NodesBySpreadLabelCache(this);
         _entryOf = new int[Nodes.Length];
         Array.Fill(_entryOf, -1);
         _indexes = new Dictionary<NodeId, int>(Nodes.Length);
@@ -47,7 +47,7 @@ internal sealed class SchedulingCycle
 
     public ComputedNodeClassCache Classes { get; }
 
-    public SpreadTreeCache SpreadMaps { get; }
+    public NodesBySpreadLabelCache SpreadMaps { get; }
 
     public VolumeLocations Volumes { get; } = new();
 

@@ -63,7 +63,7 @@ internal sealed class SpreadTree
 }
 
 /// <summary>Caches the <see cref="SpreadTree"/> of each list of properties in this cycle.</summary>
-internal sealed class SpreadTreeCache(SchedulingCycle set)
+internal sealed class NodesBySpreadLabelCache(SchedulingCycle set)
 {
     private const int MostKept = 100;
 

@@ -15,7 +15,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(ListResponse<TaskItem>))]
 [JsonSerializable(typeof(ListResponse<NodeItem>))]
 [JsonSerializable(typeof(ListResponse<DrainBlockingTask>))]
-[JsonSerializable(typeof(ListResponse<TaskMoveItem>))]
+[JsonSerializable(typeof(ListResponse<RebalanceMove>))]
 [JsonSerializable(typeof(ListResponse<NetworkItem>))]
 [JsonSerializable(typeof(ListResponse<VolumeItem>))]
 [JsonSerializable(typeof(ListResponse<ImageItem>))]

@@ -63,4 +63,4 @@ public sealed record PlannedTaskChange(int Slot, PlannedChangeType Kind, string?
 /// <summary>A running task that moves to a better node.</summary>
 /// <param name="Why">The reason, with numbers, for people.</param>
 /// <param name="IsUnderWay">The move had already been decided before this request.</param>
-public sealed record TaskMoveItem(TaskId Id, string Task, string From, string To, string Why, bool IsUnderWay);
+public sealed record RebalanceMove(TaskId Id, string Task, string From, string To, string Why, bool IsUnderWay);

@@ -90,11 +90,11 @@ public sealed record HeartbeatSettings(TimeSpan HeartbeatEvery, TimeSpan Suspect
         if (HeartbeatEvery < LeastHeartbeat || HeartbeatEvery > MostHeartbeat)
             return $"The heartbeat interval must be from 100 ms to 1 min, not {Text(HeartbeatEvery)}.";
         if (SuspectAfter < 2 * HeartbeatEvery)
-            return $"The time without a heartbeat before a node is marked as suspected must be at least two heartbeat intervals ({Text(2 * HeartbeatEvery)}), not {Text(SuspectAfter)}.";
+            return $"--suspect-after must be at least two heartbeat intervals ({Text(2 * HeartbeatEvery)}), not {Text(SuspectAfter)}.";
         if (DownAfter <= SuspectAfter || DownAfter > MostPatience)
-            return $"The time without a heartbeat before a node is marked as down must be longer than the time before it is marked as suspected ({Text(SuspectAfter)}) and at most one day, not {Text(DownAfter)}.";
+            return $"--down-after must be longer than --suspect-after ({Text(SuspectAfter)}) and at most one day, not {Text(DownAfter)}.";
         return RestartGrace < DownAfter || RestartGrace > MostPatience
-            ? $"The grace period after a manager restart must be at least as long as the time before a node is marked as down ({Text(DownAfter)}) and at most one day, not {Text(RestartGrace)}."
+            ? $"--restart-grace must be at least as long as --down-after ({Text(DownAfter)}) and at most one day, not {Text(RestartGrace)}."
             : null;
     }
 

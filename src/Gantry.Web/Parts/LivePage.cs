@@ -21,7 +21,7 @@ public abstract class LivePage : ComponentBase, IDisposable
     protected GantryApiClient Api { get; set; } = null!;
 
     [Inject]
-    protected UserActionRunner Actions { get; set; } = null!;
+    protected ButtonActionRunner Actions { get; set; } = null!;
 
     [Inject]
     protected TimeProvider Time { get; set; } = null!;

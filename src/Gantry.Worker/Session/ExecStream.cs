@@ -57,7 +57,7 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
         await using var session = await node.Engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);
         if (!runner.TryRelease())
         {
-            await SayAsync(stream, new ExecControlMessage(Error: "The container has started before this client attached to it. Read its output with 'gantry logs'."), ct);
+            await SayAsync(stream, new ExecControlMessage(Error: "The container started before this client attached to it. Read its output with 'gantry logs'."), ct);
             return;
         }
 

@@ -22,7 +22,7 @@ internal static class EventsCommand
         var stack = parts.OfStack("Only show events of this stack");
         var limit = new Option<int?>("--limit", "-n") { Description = "Only show the newest events, up to this number (default 100)", HelpName = "N" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep running and show new events" };
-        return new Command("events", "Show cluster events") { Aliases = { "event" } }.With(since, until, stack, limit, follow, EventVerifyCommand.Create(parts)).Shows(parts, canWatch: true, filter: parts.Common.LongFilter)
+        return new Command("events", "Show cluster events") { Aliases = { "event" } }.With(since, until, stack, limit, follow, EventLogIntegrityCommand.Create(parts)).Shows(parts, canWatch: true, filter: parts.Common.LongFilter)
             .Does(parts, (session, ct) =>
             {
                 var now = session.Time.GetUtcNow();
@@ -149,7 +149,7 @@ internal static class EventTableDefinition
 }
 
 /// <summary><c>gantry events verify</c>: exits with 1 if somebody changed, removed or added events.</summary>
-internal static class EventVerifyCommand
+internal static class EventLogIntegrityCommand
 {
     public static Command Create(SharedArguments parts) =>
         new Command("verify", "Check that nobody has tampered with the events in the server's database. Exits with 1 if somebody has")

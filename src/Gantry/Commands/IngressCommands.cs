@@ -14,13 +14,13 @@ internal static class IngressCommands
         CreateRoutes(parts),
         CertificateCommands.CreateLs(parts, "certs"),
         CreatePause(parts, "pause", "Pause the ingress of one or more services, for example during a migration. Requests wait up to 30 s for 'resume', then fail with status 503"),
-        CreatePause(parts, "resume", "Resume the ingress of one or more paused services"),
+        CreatePause(parts, "resume", "Forward requests to one or more services again, after 'gantry ingress pause'"),
         new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(parts)),
         CreateKeep(),
         CreateServe());
 
     private static Command CreateLs(SharedArguments parts) =>
-        SharedArguments.List("List nodes with the state of their ingress").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
+        SharedArguments.List("Show the status of the ingress proxy on each node").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
             ApiPathBuilder.Of("nodes"), static () => new ListCommandDefinition<NodeItem>(NodeColumns(), ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem), ct));
 
     private static TableDefinition<NodeItem> NodeColumns() => new(

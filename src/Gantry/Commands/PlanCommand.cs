@@ -55,7 +55,7 @@ internal static class RebalanceCommand
                 var view = session.View(TaskMoveTableDefinition.Create());
                 var request = new RebalanceRequest(session.Get(moves), session.Get(perService));
                 var list = await session.Api.CallAsync(
-                    ApiRequest.Post(session.ChangePath("rebalance"), request, ApiJsonContext.Default.RebalanceRequest), ApiJsonContext.Default.ListResponseTaskMoveItem, ct);
+                    ApiRequest.Post(session.ChangePath("rebalance"), request, ApiJsonContext.Default.RebalanceRequest), ApiJsonContext.Default.ListResponseRebalanceMove, ct);
                 if (list.Items.Count == 0 && session.Form() is OutputFormat.Table)
                     session.Printer.Line("The cluster is already balanced: no tasks need to be moved.");
                 else
@@ -70,8 +70,8 @@ internal static class RebalanceCommand
 
 internal static class TaskMoveTableDefinition
 {
-    public static TableDefinition<TaskMoveItem> Create() => new(
-        ApiJsonContext.Default.TaskMoveItem,
+    public static TableDefinition<RebalanceMove> Create() => new(
+        ApiJsonContext.Default.RebalanceMove,
         move => move.Id.ToString(),
         move => move.Task,
         [
@@ -80,7 +80,7 @@ internal static class TaskMoveTableDefinition
             new("TO", (move, _) => move.To),
             new("WHY", (move, cell) => cell.Cut(move.Why, 80)),
         ],
-        new Dictionary<string, FilterKeyDefinition<TaskMoveItem>>
+        new Dictionary<string, FilterKeyDefinition<RebalanceMove>>
         {
             ["task"] = new(move => [move.Task]),
             ["node"] = new(move => [move.From, move.To]),

@@ -93,7 +93,7 @@ internal sealed class TimeoutOption(string what, int minutes)
     };
 }
 
-internal static class CommandExtensions
+internal static class CommandBuilderExtensions
 {
     extension(Command command)
     {

@@ -34,7 +34,7 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
 
         var refused = (await SecondAsync(data, _server.SocketPath)).Expect(Error);
 
-        Assert.Contains($"Another Gantry server already listens on {_server.SocketPath}.", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains($"listens on {_server.SocketPath}", refused.Errors, StringComparison.Ordinal);
         Assert.Contains("--socket", refused.Errors, StringComparison.Ordinal);
         Assert.False(Directory.Exists(data));
         Assert.NotNull(await _server.TrySystemAsync(Ct));

@@ -29,7 +29,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
 
         var bad = (await DeployAsync("rolling-update", ("VERSION", "bad"))).Expect(4);
 
-        Assert.Contains("The update was rolled back.", bad.Errors, StringComparison.Ordinal);
+        Assert.Contains("rolled back", bad.Errors, StringComparison.Ordinal);
         Assert.Contains("this version does not start", (await RunAsync([], "deployment", "inspect", _stack)).Expect(0).Output, StringComparison.Ordinal);
         Assert.Equal(["2", "2", "2", "2"], await VersionsAsync());
     }

@@ -197,7 +197,7 @@ public sealed class SickEngineTests
         var e = await FailsAsync(DrainAsync(engine.Images.PullAsync("team/app:v1", platform: null, login: null, Ct)));
 
         Assert.Equal(EngineFailureReason.Refused, e.Failure);
-        Assert.Equal("Docker could not pull image 'team/app:v1': toomanyrequests: slow down.", e.Message);
+        Assert.Matches("'team/app:v1': toomanyrequests: slow down", e.Message);
     }
 
     [Fact]

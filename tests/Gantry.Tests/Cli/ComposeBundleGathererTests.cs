@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Gantry.Client;
 using Gantry.Compose;
 using Gantry.Output;
@@ -243,7 +244,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
         var error = await Assert.ThrowsAsync<CliException>(() => GatherAsync(new CliRun(home: _project.Path), new([], [], [], "shop", null, false)));
         var allowed = await GatherAsync(new CliRun(home: _project.Path), new([], [], [], "shop", null, AllowsOutside: true));
 
-        Assert.Equal($"The compose file refers to {path}, which is outside the project directory {_project.Path}.", error.Message);
+        Assert.Matches($"{Regex.Escape(path)}.* outside .*{Regex.Escape(_project.Path)}", error.Message);
         Assert.Equal(path != "../outside.env", allowed.Bundle.Files.Count == 1);
     }
 

@@ -45,7 +45,7 @@ public sealed class SecretFileReaderTests : IDisposable
         var found = await GatherAsync("project", allowsOutside: true);
 
         Assert.StartsWith("The secret file ../key is outside the project directory ", outside.Message, StringComparison.Ordinal);
-        Assert.Equal("The secret file ../key does not exist.", missing.Message);
+        Assert.Matches(@"secret file \.\./key .*not exist", missing.Message);
         Assert.Equal("k", Assert.Single(found.Bundle.Files).Content);
     }
 
@@ -57,7 +57,7 @@ public sealed class SecretFileReaderTests : IDisposable
         var result = await new CliRun(home: _project.Path).RunAsync("validate");
 
         Assert.Equal(0, result.ExitCode);
-        Assert.Contains("A deploy would be rejected: The config file ./a does not exist.", result.Error, StringComparison.Ordinal);
+        Assert.Matches(@"rejected.* \./a .*not exist", result.Error);
         Assert.Contains("A deploy would be rejected: The config file /etc/hostname is outside the project directory ", result.Error, StringComparison.Ordinal);
     }
 

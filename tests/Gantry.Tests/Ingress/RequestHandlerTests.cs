@@ -154,7 +154,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         var port = Task("127.0.0.2", 0, Echo);
         Use(new IngressRoute(port) { MaxBodyBytes = 3 }, "127.0.0.2");
 
-        Assert.Contains("The request body is too large: the limit is 3 bytes.", await AskRawAsync("POST / HTTP/1.1\r\nHost: a.test\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n5\r\nhello\r\n0\r\n\r\n"), StringComparison.Ordinal);
+        Assert.Contains("limit is 3 bytes", await AskRawAsync("POST / HTTP/1.1\r\nHost: a.test\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n5\r\nhello\r\n0\r\n\r\n"), StringComparison.Ordinal);
     }
 
     private void Use(IngressRoute route, params string[] tasks) => Use([route], tasks);

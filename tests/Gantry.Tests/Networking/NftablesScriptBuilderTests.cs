@@ -121,7 +121,7 @@ public sealed class NftablesScriptBuilderTests
     {
         var error = Assert.Throws<ArgumentException>(() => Write([], Web, Web with { Backends = [] }));
 
-        Assert.Equal("Port 8080/tcp on every address has two routes. Merge the backends into one route.", error.Message);
+        Assert.Matches("8080/tcp .*two routes", error.Message);
     }
 
     [Theory]

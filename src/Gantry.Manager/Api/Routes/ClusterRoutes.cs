@@ -124,7 +124,7 @@ internal static class RebalanceRoutes
         new RouteMetadata(AccessLevel.Admin, "Distributes running tasks more evenly over the nodes by moving a few of them, and returns all moves in progress. If-Match takes the ETag of /v1/cluster.")
         {
             Request = typeof(RebalanceRequest),
-            Response = typeof(ListResponse<TaskMoveItem>),
+            Response = typeof(ListResponse<RebalanceMove>),
         },
         request => RebalanceAsync(api, request));
 
@@ -132,12 +132,12 @@ internal static class RebalanceRoutes
     {
         var plan = ChangeResponseMapper.Done(await api.Commands.Rebalance.RunAsync(
             request.Read<RebalanceRequest>(), request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted));
-        List<TaskMoveItem> moves = [.. plan.UnderWay.Select(m => ItemOf(m, isUnderWay: true)), .. plan.Moves.Select(m => ItemOf(m, isUnderWay: false))];
-        var list = new ListResponse<TaskMoveItem>(moves, api.Store.Current.Revision.ToString());
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(list, ApiJsonContext.Default.ListResponseTaskMoveItem));
+        List<RebalanceMove> moves = [.. plan.UnderWay.Select(m => ItemOf(m, isUnderWay: true)), .. plan.Moves.Select(m => ItemOf(m, isUnderWay: false))];
+        var list = new ListResponse<RebalanceMove>(moves, api.Store.Current.Revision.ToString());
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(list, ApiJsonContext.Default.ListResponseRebalanceMove));
     }
 
-    private static TaskMoveItem ItemOf(PlannedMove move, bool isUnderWay) =>
+    private static RebalanceMove ItemOf(PlannedMove move, bool isUnderWay) =>
         new(move.Task.Id, move.Task.Name, move.From.Name, move.To.Name, move.Why, isUnderWay);
 }
 

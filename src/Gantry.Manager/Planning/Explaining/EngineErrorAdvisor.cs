@@ -102,7 +102,7 @@ internal static partial class EngineErrorAdvisor
 }
 
 /// <summary>Suggests fixes for tasks whose image is slow to pull or cannot be pulled. Pure.</summary>
-internal static class ImagePullAdvisor
+internal static class ImagePullFailureAdvisor
 {
     public static string? For(Snapshot state, ServiceTask task, Node node)
     {

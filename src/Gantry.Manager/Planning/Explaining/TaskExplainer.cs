@@ -133,7 +133,7 @@ internal static class TaskExplainer
         if (node.State != NodeState.Ready)
             return ($"The task's node {node.Name} is unreachable.", "Check the node: gantry node ls");
         if (task.Observed.PullingSince is { } since)
-            return ($"Node {node.Name} has been pulling the image since {since:HH:mm:ss} UTC: {Sentence(task.Observed.Message)}", ImagePullAdvisor.For(state, task, node));
+            return ($"Node {node.Name} has been pulling the image since {since:HH:mm:ss} UTC: {Sentence(task.Observed.Message)}", ImagePullFailureAdvisor.For(state, task, node));
         return ($"Node {node.Name} accepted the task at {task.Observed.At:HH:mm:ss} UTC: {Sentence(task.Observed.Message)}", null);
     }
 

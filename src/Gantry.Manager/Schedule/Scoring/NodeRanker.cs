@@ -93,7 +93,7 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
             ReservedShare.Of(held, load.Capacity) / 1_000_000.0,
             ReservedShare.Of(held + query.Need, load.Capacity) / 1_000_000.0,
             tasks,
-            query.Strategy == SchedulingStrategy.Epvm ? EpvmCost.Of(load, query.Need, candidate.Vacated.Amount, tasks) : null,
+            query.Strategy == SchedulingStrategy.Epvm ? MarginalPlacementCost.Of(load, query.Need, candidate.Vacated.Amount, tasks) : null,
             query.Strategy == SchedulingStrategy.RoundRobin ? TurnOf(set.RankOf(candidate.Index)) : null,
             query.NodesWithImage.Length > 0 && !query.LacksImage(candidate.Index));
     }

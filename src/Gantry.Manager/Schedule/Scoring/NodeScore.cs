@@ -27,7 +27,7 @@ internal sealed record NodeScore(
     double ReservedShare,
     double HeldShareAfter,
     int Tasks,
-    EpvmCost? Epvm,
+    MarginalPlacementCost? Epvm,
     int? Turn,
     bool HasImage);
 
@@ -62,7 +62,7 @@ internal sealed record SpreadGroupTaskCount(string Property, string Value, int T
 /// </summary>
 /// <param name="Memory">Increase by memory and task count.</param>
 /// <param name="Cpu">Increase by cpu and task count.</param>
-internal readonly record struct EpvmCost(double Memory, double Cpu)
+internal readonly record struct MarginalPlacementCost(double Memory, double Cpu)
 {
     // The base with the best bound for the marginal cost of a task (Lieb's square ice constant).
     private const double Base = 1.53960071783900203869;
@@ -82,7 +82,7 @@ internal readonly record struct EpvmCost(double Memory, double Cpu)
     /// Computes the cost from measured usage as of the snapshot, and from reservations; both in bytes and shares of the
     /// node.
     /// </summary>
-    public static EpvmCost Of(NodeAllocationState load, ResourceAmount need, ResourceAmount credit, int tasks)
+    public static MarginalPlacementCost Of(NodeAllocationState load, ResourceAmount need, ResourceAmount credit, int tasks)
     {
         var usage = load.Node.Usage;
         var memory = Math.Max(1, load.Capacity.MemoryBytes);
@@ -91,7 +91,7 @@ internal readonly record struct EpvmCost(double Memory, double Cpu)
         var cpuUsage = usage.CpuShare + ((double)load.CpuNanosPlaced / cpu);
         var jobs = Increase(Math.Min(tasks, MostTasks) / EasyTasks, 1 / EasyTasks);
 
-        return new EpvmCost(
+        return new MarginalPlacementCost(
             Increase((double)usedMemory / memory, (double)need.MemoryBytes / memory) + jobs,
             Increase(cpuUsage / CpuScale, (double)need.CpuNanos / cpu / CpuScale) + jobs);
     }

@@ -28,7 +28,7 @@ internal static class NodeSortKey
             SchedulingStrategy.Binpack =>
                 BinpackSortKey.Of(ReservedShare.Of(load.Held - credit + query.Need, load.Capacity), tasks, failures, lacksImage),
             SchedulingStrategy.RoundRobin => 0UL,
-            SchedulingStrategy.Epvm => EpvmCost.Of(load, query.Need, credit, tasks).ToKey(failures, lacksImage),
+            SchedulingStrategy.Epvm => MarginalPlacementCost.Of(load, query.Need, credit, tasks).ToKey(failures, lacksImage),
             _ => throw new ArgumentOutOfRangeException(nameof(candidate), query.Strategy, "No such scheduling strategy."),
         };
         return failures >= TroublingFailures ? key | Troubled : key;

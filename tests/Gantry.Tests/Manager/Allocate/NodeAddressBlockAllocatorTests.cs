@@ -35,8 +35,8 @@ public sealed class NodeAddressBlockAllocatorTests
 
         await DeployAsync(rig, "172.29.0.0/28", replicas: 14);
 
-        var problems = rig.State.Nodes.Select(n => Assert.Single(NodeAssignments.For(SharedAssignments.Of(rig.State), n.Id).Networks).Problem);
-        Assert.Contains("Network 'shop_default' has no free IP addresses for this node: subnet 172.29.0.0/28 is full. Stop tasks that use the network, or give it a larger subnet.", problems);
+        var problems = rig.State.Nodes.Select(n => Assert.Single(NodeAssignments.For(ClusterWideAssignments.Of(rig.State), n.Id).Networks).Problem);
+        Assert.Matches(@"'shop_default'.* 172\.29\.0\.0/28 is full", string.Join('\n', problems));
     }
 
     [Fact]

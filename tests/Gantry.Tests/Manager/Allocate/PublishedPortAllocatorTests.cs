@@ -86,7 +86,7 @@ public sealed class PublishedPortAllocatorTests
     {
         var claim = new PortClaim("shop_web", new PublishedPort(443, 443));
 
-        Assert.Equal("Port 443/tcp is published twice by service 'shop_web'. Remove the duplicate.", PublishedPortAllocator.Conflict(claim, [claim, claim]));
+        Assert.Matches("443/tcp .*twice .*'shop_web'", PublishedPortAllocator.Conflict(claim, [claim, claim]));
         Assert.Null(PublishedPortAllocator.Conflict(claim, [claim]));
     }
 

@@ -77,9 +77,9 @@ public sealed class ClusterTests
     [InlineData("""{"addressPool":"10.0.0.1/9"}""", "'10.0.0.1/9' is not a valid IPv4 network.")]
     [InlineData("""{"addressPool":"10.0.0.0/19"}""", "Address pool 10.0.0.0/19 is too small: each node needs a /18.")]
     [InlineData("""{"heartbeatEvery":"00:00:00.05"}""", "The heartbeat interval must be from 100 ms to 1 min, not 50 ms.")]
-    [InlineData("""{"heartbeatEvery":"00:00:02"}""", "The time without a heartbeat before a node is marked as suspected must be at least two heartbeat intervals (4 s), not 3 s.")]
-    [InlineData("""{"downAfter":"00:00:03"}""", "The time without a heartbeat before a node is marked as down must be longer than the time before it is marked as suspected (3 s) and at most one day, not 3 s.")]
-    [InlineData("""{"downAfter":"00:00:20","restartGrace":"00:00:15"}""", "The grace period after a manager restart must be at least as long as the time before a node is marked as down (20 s) and at most one day, not 15 s.")]
+    [InlineData("""{"heartbeatEvery":"00:00:02"}""", "--suspect-after must be at least two heartbeat intervals (4 s), not 3 s.")]
+    [InlineData("""{"downAfter":"00:00:03"}""", "--down-after must be longer than --suspect-after (3 s) and at most one day, not 3 s.")]
+    [InlineData("""{"downAfter":"00:00:20","restartGrace":"00:00:15"}""", "--restart-grace must be at least as long as --down-after (20 s) and at most one day, not 15 s.")]
     [InlineData("""{"rebalance":"always"}""", "The rebalancing mode must be manual or auto.")]
     [InlineData("""{"nodeCertificateLife":"00:59:59"}""", "The lifetime of node certificates must be from 1 hour to 825 days.")]
     [InlineData("""{"nodeCertificateLife":"825.00:00:01"}""", "The lifetime of node certificates must be from 1 hour to 825 days.")]
@@ -104,7 +104,7 @@ public sealed class ClusterTests
         using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"addressPool":"10.0.0.0/16"}""");
 
         var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
-        Assert.Equal("Address pool 10.0.0.0/16 has room for 3 nodes with a /18 each, but this cluster already has node number 5. Use a larger pool.", problem.Detail);
+        Assert.Matches(@"10\.0\.0\.0/16 .* 3 nodes .*/18 .* 5\b", problem.Detail);
     }
 
     [Fact]

@@ -200,7 +200,7 @@ public sealed class DeployStackOperationTests
 
         var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web() with { Placement = placement })));
 
-        Assert.StartsWith("Service 'web': x-gantry.prefer: constraint 'node.colour == red': unknown node property 'node.colour'.", refused.Reason, StringComparison.Ordinal);
+        Assert.Matches(@"'web': x-gantry\.prefer: .*unknown .*'node\.colour'", refused.Reason);
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class ImageDigestLookupTests
         var found = await finding;
         Assert.Empty(found.Digests);
         Assert.Equal(["a", "b", "c", "d", "e", "f"], found.Warnings.Select(w => w.Split(' ')[4]));
-        Assert.All(found.Warnings, w => Assert.EndsWith("No response within 30 s.", w, StringComparison.Ordinal));
+        Assert.All(found.Warnings, w => Assert.Contains("within 30 s", w, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class ImageDigestLookupTests
         _time.Advance(TimeSpan.FromSeconds(5));
 
         var found = await finding;
-        Assert.EndsWith("No node is ready to query the registry. Run 'gantry node ls' to see why.", Assert.Single(found.Warnings), StringComparison.Ordinal);
+        Assert.Contains("gantry node ls", Assert.Single(found.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]

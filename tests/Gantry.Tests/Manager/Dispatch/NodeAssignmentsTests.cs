@@ -40,11 +40,11 @@ public sealed class NodeAssignmentsTests
     [Fact]
     public void Who_answers_on_a_network_is_told_again_only_where_it_changed()
     {
-        var shared = SharedAssignments.Of(_tx.State);
+        var shared = ClusterWideAssignments.Of(_tx.State);
         var told = NodeAssignments.For(shared, _here.Id);
 
         Run(_db, _there, "10.128.64.130");
-        var next = NodeAssignments.For(SharedAssignments.Of(_tx.State, shared), _here.Id).Since(told, term: 1, version: 2);
+        var next = NodeAssignments.For(ClusterWideAssignments.Of(_tx.State, shared), _here.Id).Since(told, term: 1, version: 2);
 
         Assert.NotNull(next?.Networks);
         Assert.Equal([Back, Front], next.Networks.Select(n => n.Spec.Name));
@@ -56,11 +56,11 @@ public sealed class NodeAssignmentsTests
     [Fact]
     public void Of_the_services_of_a_network_those_are_told_again_that_changed_or_went()
     {
-        var first = SharedAssignments.Of(_tx.State);
+        var first = ClusterWideAssignments.Of(_tx.State);
         Run(_db, _there, "10.128.64.130");
-        var second = SharedAssignments.Of(_tx.State, first);
+        var second = ClusterWideAssignments.Of(_tx.State, first);
         _tx.Put(_web with { IsRemoved = true });
-        var third = SharedAssignments.Of(_tx.State, second);
+        var third = ClusterWideAssignments.Of(_tx.State, second);
 
         var changed = OnBack(first, second);
         var gone = OnBack(second, third);
@@ -94,7 +94,7 @@ public sealed class NodeAssignmentsTests
         _tx.Put(stopping with { Desired = DesiredTaskState.Shutdown });
         _tx.Put(_web with { FileSpec = _web.FileSpec with { Container = _web.FileSpec.Container with { StopGracePeriod = TimeSpan.FromMinutes(5) } } });
 
-        var assigned = NodeAssignments.For(SharedAssignments.Of(_tx.State), _here.Id).Tasks;
+        var assigned = NodeAssignments.For(ClusterWideAssignments.Of(_tx.State), _here.Id).Tasks;
 
         Assert.Equal(TimeSpan.FromMinutes(5), assigned[stopping.Id].Container.StopGracePeriod);
         Assert.Null(assigned[running.Id].Container.StopGracePeriod);
@@ -104,11 +104,11 @@ public sealed class NodeAssignmentsTests
     public void What_happens_on_other_nodes_is_none_of_its_business()
     {
         var lone = Service("lone");
-        var shared = SharedAssignments.Of(_tx.State);
+        var shared = ClusterWideAssignments.Of(_tx.State);
         var told = NodeAssignments.For(shared, _here.Id);
 
         Run(lone, _there, address: null);
-        var later = SharedAssignments.Of(_tx.State, shared);
+        var later = ClusterWideAssignments.Of(_tx.State, shared);
 
         Assert.True(told.HoldsIn(later, _here.Id) && told.HasNamesOf(later));
         Assert.False(NodeAssignments.For(shared, _there.Id).HoldsIn(later, _there.Id));
@@ -119,11 +119,11 @@ public sealed class NodeAssignmentsTests
     public void A_task_that_should_stop_is_told_to_its_node()
     {
         var task = Run(_web, _here, "10.128.0.3");
-        var shared = SharedAssignments.Of(_tx.State);
+        var shared = ClusterWideAssignments.Of(_tx.State);
         var told = NodeAssignments.For(shared, _here.Id);
 
         _tx.Put(task with { Desired = DesiredTaskState.Shutdown });
-        var later = SharedAssignments.Of(_tx.State, shared);
+        var later = ClusterWideAssignments.Of(_tx.State, shared);
 
         Assert.False(told.HoldsIn(later, _here.Id));
         Assert.Equal([(task.Id, DesiredTaskState.Shutdown)], NodeAssignments.For(later, _here.Id).Since(told, term: 1, version: 2)?.Tasks.Select(t => (t.Id, t.Desired)) ?? []);
@@ -135,13 +135,13 @@ public sealed class NodeAssignmentsTests
         var time = new ManualTime();
         var pace = new DnsUpdateThrottle(time);
         var feed = new AssignmentUpdateBuilder(_here.Id, pace, time);
-        var shared = SharedAssignments.Of(_tx.State);
+        var shared = ClusterWideAssignments.Of(_tx.State);
         Assert.True(feed.Next(shared, Ct)?.IsFull);
         var others = pace.TakeTurn(replicas: 1_000_000);
 
         Run(_db, _there, "10.128.64.130");
         var added = Run(_web, _here, "10.128.0.3");
-        shared = SharedAssignments.Of(_tx.State, shared);
+        shared = ClusterWideAssignments.Of(_tx.State, shared);
         var task = feed.Next(shared, Ct);
         var held = feed.NamesDue;
         time.Advance(TimeSpan.FromSeconds(2));
@@ -176,7 +176,7 @@ public sealed class NodeAssignmentsTests
         var pace = new DnsUpdateThrottle(time);
         var feed = new AssignmentUpdateBuilder(_here.Id, pace, time);
         pace.TakeTurn(replicas: 1_000_000);
-        var shared = SharedAssignments.Of(_tx.State);
+        var shared = ClusterWideAssignments.Of(_tx.State);
 
         var full = feed.Next(shared, Ct);
         time.Advance(TimeSpan.FromSeconds(2));
@@ -193,11 +193,11 @@ public sealed class NodeAssignmentsTests
     {
         var (time, isEverywhere) = (new ManualTime(), false);
         var feed = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time, _ => isEverywhere);
-        var shared = SharedAssignments.Of(_tx.State);
+        var shared = ClusterWideAssignments.Of(_tx.State);
         feed.Next(shared, Ct);
 
         _tx.Put(_tx.State.TasksOn(_here.Id).First() with { Desired = DesiredTaskState.Shutdown });
-        shared = SharedAssignments.Of(_tx.State, shared);
+        shared = ClusterWideAssignments.Of(_tx.State, shared);
         Assert.True(Assert.Single(feed.Next(shared, Ct)?.Tasks ?? []).IsAnnounced);
         Assert.True(feed.HoldsIn(shared));
 
@@ -212,9 +212,9 @@ public sealed class NodeAssignmentsTests
     public async Task A_node_never_counts_as_having_applied_what_it_is_just_being_told()
     {
         const int rounds = 20_000;
-        var before = SharedAssignments.Of(_tx.State);
+        var before = ClusterWideAssignments.Of(_tx.State);
         _tx.Put(_tx.State.TasksOn(_here.Id).First() with { Desired = DesiredTaskState.Shutdown });
-        var after = SharedAssignments.Of(_tx.State, before);
+        var after = ClusterWideAssignments.Of(_tx.State, before);
         AssignmentUpdateBuilder? current = null;
         var isOver = false;
         var asking = Task.Factory.StartNew(
@@ -260,17 +260,17 @@ public sealed class NodeAssignmentsTests
     }
 
     /// <summary>Gives the network a subnet on each node.</summary>
-    private SharedAssignments Spread(string here, string there)
+    private ClusterWideAssignments Spread(string here, string there)
     {
         _tx.Put(SampleObjects.Network(Back) with { Subnets = new Dictionary<NodeId, string> { [_here.Id] = here, [_there.Id] = there } });
-        return SharedAssignments.Of(_tx.State);
+        return ClusterWideAssignments.Of(_tx.State);
     }
 
     /// <returns>What the node here is told of the network.</returns>
-    private AssignedNetwork OnBack(SharedAssignments before, SharedAssignments now) =>
+    private AssignedNetwork OnBack(ClusterWideAssignments before, ClusterWideAssignments now) =>
         Assert.IsType<Assignments>(NodeAssignments.For(now, _here.Id).Since(NodeAssignments.For(before, _here.Id), term: 1, version: 2)).Networks?[0] ?? throw new InvalidOperationException("Nothing was told.");
 
-    private AssignedNetwork On(SharedAssignments shared, string network) => NodeAssignments.For(shared, _here.Id).Networks.Single(n => n.Spec.Name == network);
+    private AssignedNetwork On(ClusterWideAssignments shared, string network) => NodeAssignments.For(shared, _here.Id).Networks.Single(n => n.Spec.Name == network);
 
     private Service Service(string name, params string[] networks)
     {

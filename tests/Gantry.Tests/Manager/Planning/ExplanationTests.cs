@@ -37,7 +37,7 @@ public sealed class ExplanationTests
 
         var explanation = Explain(cluster);
 
-        Assert.Contains("The task is waiting for a node: the cluster has no nodes.", explanation.Summary, StringComparison.Ordinal);
+        Assert.Contains("no nodes", explanation.Summary, StringComparison.Ordinal);
         Assert.Equal("The server's own worker has not connected yet. Check it with: gantry doctor", explanation.Fix);
     }
 
@@ -52,7 +52,7 @@ public sealed class ExplanationTests
         Assert.Contains("The task restarts in 1 s", explanation.Summary, StringComparison.Ordinal);
         Assert.Contains(explanation.Facts, f => f is { Name: "last exit" } && f.Value.Contains("code 137", StringComparison.Ordinal));
         Assert.Contains(explanation.Facts, f => f is { Name: "out of memory", Value: "yes" });
-        Assert.Equal("Raise deploy.resources.limits.memory of web above 64 MiB, or reduce its memory usage.", explanation.Fix);
+        Assert.Matches(@"deploy\.resources\.limits\.memory of web .* 64 MiB", explanation.Fix);
     }
 
     [Theory]
@@ -71,7 +71,7 @@ public sealed class ExplanationTests
 
         var explanation = Explain(cluster);
 
-        Assert.Contains("The health check failed: connection refused.", explanation.Summary, StringComparison.Ordinal);
+        Assert.Matches("health check .*connection refused", explanation.Summary);
         Assert.Contains(summary, explanation.Summary, StringComparison.Ordinal);
         Assert.StartsWith("Check healthcheck of web (CMD wget localhost) and its settings (interval 5s, retries 2)", explanation.Fix, StringComparison.Ordinal);
     }

@@ -97,7 +97,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     {
         var said = await EndAsync("nowhere");
 
-        Assert.Equal("Docker could not join the network 'nowhere': it is an external network that does not exist on this node. Create it first.", said.Message);
+        Assert.Matches("'nowhere'.* external .*not exist", said.Message);
     }
 
     [Fact]

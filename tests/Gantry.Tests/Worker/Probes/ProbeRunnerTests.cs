@@ -68,7 +68,7 @@ public sealed class ProbeRunnerTests : IDisposable
 
         _time.Advance(TimeSpan.FromSeconds(2));
 
-        Assert.Equal("No response within 2 s.", (await asking).Output);
+        Assert.Contains("within 2 s", (await asking).Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -9,12 +9,12 @@ namespace Gantry.Manager.Dispatch;
 /// The part of the assignments that is not specific to one node, for one snapshot. Pure. Computed once for all nodes;
 /// whatever is unchanged since the previous snapshot is the same object.
 /// </summary>
-internal sealed class SharedAssignments
+internal sealed class ClusterWideAssignments
 {
     private readonly ILookup<NodeId, Volume> _volumes;
     private readonly ServiceRoutingTables _endpoints;
 
-    private SharedAssignments(Snapshot state, SharedAssignments? before)
+    private ClusterWideAssignments(Snapshot state, ClusterWideAssignments? before)
     {
         State = state;
         Inputs = AssignmentInputs.Of(state);
@@ -25,7 +25,7 @@ internal sealed class SharedAssignments
         _volumes = same?._volumes ?? state.Volumes.SelectMany(v => v.Nodes.Select(n => (Node: n, Volume: v))).ToLookup(of => of.Node, of => of.Volume);
     }
 
-    public static SharedAssignments Of(Snapshot state, SharedAssignments? before = null) => new(state, before);
+    public static ClusterWideAssignments Of(Snapshot state, ClusterWideAssignments? before = null) => new(state, before);
 
     public Snapshot State { get; }
 

@@ -4,7 +4,7 @@ using MudBlazor;
 namespace Gantry.Web.Parts;
 
 /// <summary>Makes the changes that a user asks for, and says what happened, with the command that does the same.</summary>
-public sealed class UserActionRunner(ISnackbar toasts, IDialogService dialogs, GantryApiClient api)
+public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs, GantryApiClient api)
 {
     /// <summary>A refusal is a sentence or two, with what to do instead.</summary>
     private const int RefusalMilliseconds = 15_000;
