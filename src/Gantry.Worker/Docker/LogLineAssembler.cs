@@ -10,6 +10,9 @@ namespace Gantry.Worker.Docker;
 /// </summary>
 internal sealed class LogLineAssembler(bool tty)
 {
+    /// <summary>In bytes. A container that never ends its line must not fill the worker's memory.</summary>
+    private const int LongestLine = 1 << 20;
+
     private const byte LineFeed = (byte)'\n';
 
     // Length of a timestamp with as many digits as a DateTimeOffset can hold, without its Z.
@@ -17,6 +20,7 @@ internal sealed class LogLineAssembler(bool tty)
 
     private readonly ArrayBufferWriter<byte> _pending = new();
     private DateTimeOffset _at;
+    private long _dropped;
 
     /// <summary>Joins the frames of a container's logs, which must have timestamps.</summary>
     /// <returns>For each frame the lines that it completes, and at the end those without a line end.</returns>
@@ -46,17 +50,24 @@ internal sealed class LogLineAssembler(bool tty)
         var lines = new List<(DateTimeOffset, string)>();
         for (var end = piece.IndexOf(LineFeed); end >= 0; end = piece.IndexOf(LineFeed))
         {
-            _pending.Write(piece[..end]);
+            Keep(piece[..end]);
             lines.Add(Take());
             piece = piece[(end + 1)..];
         }
 
-        _pending.Write(piece);
+        Keep(piece);
         return lines;
     }
 
     /// <returns>The last line if it has no line end; null if there is none.</returns>
     public (DateTimeOffset At, string Text)? Rest() => _pending.WrittenCount > 0 ? Take() : null;
+
+    private void Keep(ReadOnlySpan<byte> text)
+    {
+        var kept = Math.Min(text.Length, LongestLine - _pending.WrittenCount);
+        _pending.Write(text[..kept]);
+        _dropped += text.Length - kept;
+    }
 
     private (DateTimeOffset At, string Text) Take()
     {
@@ -66,7 +77,10 @@ internal sealed class LogLineAssembler(bool tty)
 
         var stamp = _pending.WrittenSpan[..^line.Length];
         var text = Encoding.UTF8.GetString(stamp.IsEmpty ? line : Without(stamp, line)).TrimEnd('\r');
+        if (_dropped > 0)
+            text += $" [{_dropped} more bytes; read them with 'docker logs' on the node]";
         _pending.ResetWrittenCount();
+        _dropped = 0;
         return (_at, text);
     }
 

@@ -46,6 +46,25 @@ public sealed class LogLineAssemblerTests
         Assert.Null(lines.Rest());
     }
 
+    /// <summary>S41.</summary>
+    [Fact]
+    public void A_line_is_cut_after_a_mebibyte_and_says_so_and_the_next_one_is_whole()
+    {
+        var lines = new LogLineAssembler(tty: false);
+        for (var piece = 0; piece < 128; piece++)
+            Assert.Empty(lines.Add(Bytes($"{Time} {new string('a', 16 << 10)}")));
+
+        var (cut, next) = (Assert.Single(lines.Add(Bytes($"{Time} \n"))).Text, Assert.Single(lines.Add(Bytes($"{Time} next\n"))).Text);
+
+        Assert.StartsWith($"{new string('a', 1 << 20)} [{1 << 20} ", cut, StringComparison.Ordinal);
+        Assert.Equal("next", next);
+    }
+
+    /// <summary>S41.</summary>
+    [Fact]
+    public void Bytes_that_are_no_text_are_replaced() =>
+        Assert.Equal("a\uFFFDb", Assert.Single(new LogLineAssembler(tty: false).Add([.. Bytes($"{Time} a"), 0xFF, .. Bytes("b\n")])).Text);
+
     [Fact]
     public void An_empty_line_is_a_line()
     {
