@@ -20,14 +20,20 @@ internal sealed class LoginEndpoint(ControlApiDependencies api)
     public async Task LogInAsync(HttpContext http, CancellationToken ct)
     {
         var request = RequestParser.Read<LoginRequest>((await MutatingApiRequest.ReadAsync(http)).Body);
-        var address = Begin(http);
+        var address = Begin(http, request.User);
         if (request.Code is { } code)
             await CreateFirstAsync(request, code, address, ct);
         if (await api.Commands.Credentials.LogInAsync(request, address, ct) is not var (credential, text))
             throw ApiProblemFactory.WrongPassword("Wrong user name or password.");
-        _limits.Succeed(http.Connection.RemoteIpAddress);
+        _limits.Succeed(http.Connection.RemoteIpAddress, request.User);
         if (request.Browser)
+        {
+            // The browser forgets its old cookie, so nobody could log out of that session any more.
+            if (EncodedCredential.TryParse(http.Request.Cookies[SessionCookie.Name] ?? "", out var old) && old.Kind == CredentialKind.Session && api.Commands.Credentials.Authenticate(old) is { } owner)
+                await api.Commands.Credentials.RevokeAsync(old.Id, new Actor(owner.Name, address), dryRun: false, ct);
             http.Response.Cookies.Append(SessionCookie.Name, text.ToString(), SessionCookie.Options(credential.ExpiresAt));
+        }
+
         await ApiRouteTable.WriteAsync(http, new LoginResponse(UserItemMapper.Of(credential), request.Browser ? null : text.ToString()), ApiJsonContext.Default.LoginResponse);
     }
 
@@ -36,10 +42,10 @@ internal sealed class LoginEndpoint(ControlApiDependencies api)
     {
         request.RefuseCondition("A password");
         var (asked, name, address) = (request.Read<ChangePasswordRequest>(), request.Caller.Name, request.Http.Connection.RemoteIpAddress);
-        Begin(request.Http);
+        Begin(request.Http, name);
         if (api.Store.Current.FindUser(name) is not { } user || !await Task.Run(() => PasswordHasher.Matches(asked.Current, user.PasswordHash), request.Aborted))
             throw ApiProblemFactory.WrongPassword("Wrong current password.");
-        _limits.Succeed(address);
+        _limits.Succeed(address, name);
         return ChangeResponseMapper.Done(await api.Commands.Users.StoreAsync(name, new StoreUserRequest(Password: asked.New), request.Actor, request.IsDryRun, request.Aborted));
     }
 
@@ -53,10 +59,10 @@ internal sealed class LoginEndpoint(ControlApiDependencies api)
     }
 
     /// <returns>The caller's address, as text.</returns>
-    private string Begin(HttpContext http)
+    private string Begin(HttpContext http, string user)
     {
         var address = RouteAccessCheck.AddressOf(http);
-        if (_limits.Begin(http.Connection.RemoteIpAddress) is not { } wait)
+        if (_limits.Begin(http.Connection.RemoteIpAddress, user) is not { } wait)
             return address;
         http.Response.Headers.RetryAfter = wait.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
         throw ApiProblemFactory.TooManyRequests($"Too many failed logins from {address}. Try again in {wait.TotalSeconds:0} seconds.");

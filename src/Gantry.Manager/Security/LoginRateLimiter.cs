@@ -3,47 +3,66 @@ using System.Net.Sockets;
 
 namespace Gantry.Manager.Security;
 
-/// <summary>Allows ten failed logins per minute from an address, or from an IPv6 network of 64 bits, all of which one machine may have.</summary>
+/// <summary>
+/// Allows ten failed logins per minute from an address, or from an IPv6 network of 64 bits, all of which one machine may have. While a
+/// user has had ten from anywhere, each address gets one: many addresses gain little, and nobody can lock the user out.
+/// </summary>
 internal sealed class LoginRateLimiter(TimeProvider time)
 {
     private const int MostFailures = 10;
-    private const int MostAddresses = 10_000;
+    private const int MostEntries = 10_000;
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<IPAddress, (int Count, DateTimeOffset Until)> _attempts = [];
+    private readonly Dictionary<IPAddress, Attempts> _ofAddresses = [];
+
+    // By a hash, because names come from anybody and may be long.
+    private readonly Dictionary<int, Attempts> _ofUsers = [];
 
     /// <summary>Counts an attempt before it is checked: many at once are not more than one after the other.</summary>
     /// <param name="client">Null: a local one.</param>
     /// <returns>How long to wait instead; null if it may be tried now.</returns>
-    public TimeSpan? Begin(IPAddress? client)
+    public TimeSpan? Begin(IPAddress? client, string user)
     {
-        var (address, now) = (SourceOf(client), time.GetUtcNow());
+        var (address, name, now) = (SourceOf(client), user.GetHashCode(StringComparison.Ordinal), time.GetUtcNow());
         lock (_lock)
         {
-            if (_attempts.Count >= MostAddresses)
-            {
-                foreach (var old in _attempts.Where(f => f.Value.Until <= now).Select(f => f.Key).ToList())
-                    _attempts.Remove(old);
-            }
-
-            var known = _attempts.TryGetValue(address, out var before) && before.Until > now ? before : (Count: 0, Until: now + Window);
-            if (known.Count >= MostFailures)
-                return known.Until - now;
-            _attempts[address] = (known.Count + 1, known.Until);
+            var (ofAddress, ofUser) = (Current(_ofAddresses, address, now), Current(_ofUsers, name, now));
+            if (ofAddress.Count >= (ofUser.Count >= MostFailures ? 1 : MostFailures))
+                return ofAddress.Until - now;
+            _ofAddresses[address] = ofAddress with { Count = ofAddress.Count + 1 };
+            _ofUsers[name] = ofUser with { Count = ofUser.Count + 1 };
             return null;
         }
     }
 
     /// <summary>The attempt was right, and counts no longer.</summary>
-    public void Succeed(IPAddress? client)
+    public void Succeed(IPAddress? client, string user)
     {
-        var address = SourceOf(client);
         lock (_lock)
         {
-            if (_attempts.TryGetValue(address, out var known))
-                _attempts[address] = (known.Count - 1, known.Until);
+            Forgive(_ofAddresses, SourceOf(client));
+            Forgive(_ofUsers, user.GetHashCode(StringComparison.Ordinal));
         }
+    }
+
+    private static Attempts Current<TKey>(Dictionary<TKey, Attempts> attempts, TKey key, DateTimeOffset now)
+        where TKey : notnull
+    {
+        if (attempts.Count >= MostEntries)
+        {
+            foreach (var old in attempts.Where(a => a.Value.Until <= now).Select(a => a.Key).ToList())
+                attempts.Remove(old);
+        }
+
+        return attempts.GetValueOrDefault(key) is { } known && known.Until > now ? known : new Attempts(0, now + Window);
+    }
+
+    private static void Forgive<TKey>(Dictionary<TKey, Attempts> attempts, TKey key)
+        where TKey : notnull
+    {
+        if (attempts.GetValueOrDefault(key) is { } known)
+            attempts[key] = known with { Count = known.Count - 1 };
     }
 
     private static IPAddress SourceOf(IPAddress? client)
@@ -56,4 +75,6 @@ internal sealed class LoginRateLimiter(TimeProvider time)
         bytes.AsSpan(8).Clear();
         return new IPAddress(bytes);
     }
+
+    private sealed record Attempts(int Count, DateTimeOffset Until);
 }

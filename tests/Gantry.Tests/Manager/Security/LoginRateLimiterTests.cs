@@ -16,12 +16,23 @@ public sealed class LoginRateLimiterTests
         var time = new ManualTime();
         var limits = new LoginRateLimiter(time);
         for (var i = 0; i < 10; i++)
-            Assert.Null(limits.Begin(IPAddress.Parse(client)));
+            Assert.Null(limits.Begin(IPAddress.Parse(client), "ana"));
 
-        Assert.Equal(TimeSpan.FromMinutes(1), limits.Begin(IPAddress.Parse(same)));
-        Assert.Null(limits.Begin(IPAddress.Parse(other)));
+        Assert.Equal(TimeSpan.FromMinutes(1), limits.Begin(IPAddress.Parse(same), "ana"));
+        Assert.Null(limits.Begin(IPAddress.Parse(other), "ana"));
         time.Advance(TimeSpan.FromMinutes(1));
-        Assert.Null(limits.Begin(IPAddress.Parse(client)));
+        Assert.Null(limits.Begin(IPAddress.Parse(client), "ana"));
+    }
+
+    [Fact]
+    public void Many_addresses_get_one_guess_each_at_a_user_who_is_not_locked_out()
+    {
+        var limits = new LoginRateLimiter(new ManualTime());
+        List<IPAddress> guessers = [.. Enumerable.Range(1, 20).Select(i => IPAddress.Parse($"192.0.2.{i}"))];
+
+        Assert.Equal(20, Enumerable.Repeat(guessers, 5).SelectMany(g => g).Count(g => limits.Begin(g, "ana") is null));
+        Assert.Null(limits.Begin(IPAddress.Parse("198.51.100.1"), "ana"));
+        Assert.Null(limits.Begin(guessers[0], "ben"));
     }
 
     [Fact]
@@ -30,8 +41,8 @@ public sealed class LoginRateLimiterTests
         var limits = new LoginRateLimiter(new ManualTime());
         for (var i = 0; i < 100; i++)
         {
-            Assert.Null(limits.Begin(IPAddress.Loopback));
-            limits.Succeed(IPAddress.Loopback);
+            Assert.Null(limits.Begin(IPAddress.Loopback, "ana"));
+            limits.Succeed(IPAddress.Loopback, "ana");
         }
     }
 }
