@@ -78,10 +78,12 @@ internal sealed class DeployStackOperation(
         // a refusal: that would break a pipeline because of an old difference.
         IReadOnlyList<string> warnings = [.. leftOut, .. NetworkAndVolumeDriftDetector.Warnings(tx.State, spec)];
         logins.Keep(context, request.Logins);
+        var plain = StackHostPrivilegeDetector.PlainVolumes(tx.State, spec, request.Access);
 
         // Labels, and secrets that only the ingress reads, are no part of a service.
         if (!SecretVersionSelector.Put(context, spec.Name, request.Secrets) && stack is not null && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec }))
         {
+            AllowVolumes(tx, stack, plain);
             var again = Again(context, stack);
             return again with { Warnings = [.. again.Warnings, .. warnings] };
         }
@@ -92,12 +94,13 @@ internal sealed class DeployStackOperation(
         tx.Put(new StackRevision(
             spec.Name, to, request.Bundle, spec.Services, spec.Networks, spec.Volumes, context.Now, context.Actor.Name, request.Prune));
         tx.Put(stack is null
-            ? new Stack(spec.Name, to, 0, context.Now, context.Now, context.Actor.Name) { Claims = claims, GrantedAccess = granted }
+            ? new Stack(spec.Name, to, 0, context.Now, context.Now, context.Actor.Name) { Claims = claims, GrantedAccess = granted, PlainVolumes = plain }
             : stack with
             {
                 Revision = to,
                 Claims = claims,
                 GrantedAccess = granted,
+                PlainVolumes = plain,
                 UpdatedAt = context.Now,
                 UpdatedBy = context.Actor.Name,
                 IsStopped = false,
@@ -138,6 +141,13 @@ internal sealed class DeployStackOperation(
         return request.IsStrict && leftOut.Count > 0 ? new StackChangeOutcome.InvalidCompose(leftOut) : null;
     }
 
+    // With the same files, an operator or a deployer with a new rule can allow a volume that a node has refused.
+    private static void AllowVolumes(Transaction tx, Stack stack, IReadOnlyList<string>? plain)
+    {
+        if (stack.PlainVolumes?.Except(plain ?? []).Any() is true)
+            tx.Put(stack with { PlainVolumes = plain });
+    }
+
     // A user who deploys wants to know whether the stack runs: report the last failure, and wait for a deployment in progress.
     private static StackChangeOutcome Again(ChangeContext context, Stack stack)
     {
@@ -175,6 +185,7 @@ internal sealed class DeployStackOperation(
         {
             ResolveImage = request.ResolveImage,
             IsStrict = request.Strict,
+            Access = caller.Access,
             BuiltImages = request.Bundle.BuiltImages,
             LocalImages = request.Bundle.LocalImages,
         };
@@ -279,6 +290,9 @@ internal sealed record PreparedStackDeployment(
 
     /// <summary>Refuse the deploy if there are warnings about features that engines here ignore.</summary>
     public bool IsStrict { get; init; }
+
+    /// <summary>What its deployer may do in the stack.</summary>
+    public AccessLevel Access { get; init; } = AccessLevel.Admin;
 
     /// <summary>Ids of the images that the client built, by service.</summary>
     public IReadOnlyDictionary<string, string> BuiltImages { get; init; } = ReadOnlyDictionary<string, string>.Empty;

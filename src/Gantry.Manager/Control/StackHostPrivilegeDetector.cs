@@ -88,6 +88,11 @@ internal static class StackHostPrivilegeDetector
         return [.. stack.Services.SelectMany(s => HostPrivilegeDetector.Of(s.Container)).Select(p => p.Description).Union(known is null ? earlier : earlier.Intersect(known)).Order(StringComparer.Ordinal)];
     }
 
+    /// <returns>See <see cref="Stack.PlainVolumes"/>.</returns>
+    public static IReadOnlyList<string>? PlainVolumes(Snapshot state, StackSpec stack, AccessLevel deployer) => deployer >= AccessLevel.Operate
+        ? null
+        : [.. stack.Volumes.Where(v => !HostPrivilegeDetector.ReachesOut(v) && !OfVolume(state, v.Name, v.External).Any()).Select(v => v.Name)];
+
     // A volume that exists is used as it is, whatever the file says of it: also one of another stack, or of one that is gone.
     private static IEnumerable<VolumeSpec> Existing(Snapshot state, string volume) =>
         state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Where(v => v.Name == volume).Append(state.FindVolume(volume)?.Spec).OfType<VolumeSpec>();
@@ -107,16 +112,10 @@ internal static class StackHostPrivilegeDetector
         networks.Where(n => !n.IsBridge || n.Options.Count > 0).Select(n => OfDriver("networks", $"networks.{n.Name}", n.Driver, n.Options));
 
     private static IEnumerable<Privilege> OfVolumes(IEnumerable<VolumeSpec> volumes) =>
-        volumes.Where(ReachesOut).Select(v => OfDriver("volumes", $"volumes.{v.Name}", v.Driver, v.Options)).Distinct();
+        volumes.Where(HostPrivilegeDetector.ReachesOut).Select(v => OfDriver("volumes", $"volumes.{v.Name}", v.Driver, v.Options)).Distinct();
 
     private static IEnumerable<Privilege> OfContainer(string service, ContainerSpec container) =>
         HostPrivilegeDetector.Of(container).Select(p => p with { Description = $"services.{service}.{p.Description}" });
-
-    // A tmpfs belongs to the volume itself. Everything else that the local driver mounts is on the node or on a machine
-    // that the node can reach: `device` with `o: bind`, an overlay's `lowerdir`, NFS. Other drivers are programs on the
-    // node.
-    private static bool ReachesOut(VolumeSpec volume) =>
-        volume.Driver != "local" || (volume.Options.Count > 0 && volume.Options.GetValueOrDefault("type") != "tmpfs");
 
     private static Privilege OfDriver(string section, string field, string driver, IReadOnlyDictionary<string, string> options)
     {
@@ -141,6 +140,10 @@ internal static class CrossStackReferenceFinder
            from grant in service.Container.GrantsOf(kind)
            where state.FindSecret(kind, grant.Source) is { } known && known.Stack != stack.Name
            select Privilege.Of($"services.{service.Name}.{SecretKindNames.Of(kind)}s: {grant.Source}", $"external.{SecretKindNames.Of(kind)}s", grant.Source),
+        .. from service in stack.Services
+           from secret in service.Ingress.Select(r => r.BasicAuth).OfType<string>()
+           where state.FindSecret(SecretKind.Secret, secret) is { } known && known.Stack != stack.Name
+           select Privilege.Of($"services.{service.Name}.x-gantry.ingress.basic_auth: {secret}", "external.secrets", secret),
     ];
 
     // A volume that exists is used as it is.

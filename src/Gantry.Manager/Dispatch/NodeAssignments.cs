@@ -43,6 +43,7 @@ internal sealed record NodeAssignments(
                 {
                     HostContainer = HostContainerOf(state, task),
                     GrantedAccess = state.FindStack(task.Stack)?.GrantedAccess,
+                    PlainVolumes = state.FindStack(task.Stack)?.PlainVolumes,
                 };
             }
         }

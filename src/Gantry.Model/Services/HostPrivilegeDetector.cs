@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Model.Services;
 
@@ -14,6 +15,15 @@ public static class HostPrivilegeDetector
     {
         "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT",
     };
+
+    // Any other may change what is mounted: with `bind`, the kernel ignores the type.
+    private static readonly string[] TmpfsOptions = ["size", "nr_inodes", "mode", "uid", "gid", "ro", "rw", "noexec", "exec", "nosuid", "nodev", "noatime"];
+
+    /// <summary>
+    /// Whether a volume is more than a folder of the engine or a tmpfs. Everything else that the local driver mounts is on the node or on
+    /// a machine that the node can reach: a bind, an overlay, NFS. Other drivers are programs on the node.
+    /// </summary>
+    public static bool ReachesOut(VolumeSpec volume) => volume.Driver != "local" || (volume.Options.Count > 0 && !IsTmpfs(volume.Options));
 
     /// <returns>One for each field that asks for such access.</returns>
     public static IEnumerable<Privilege> Of(ContainerSpec container) =>
@@ -58,6 +68,10 @@ public static class HostPrivilegeDetector
             ("userns_mode", namespaces?.User),
             ("cgroup", namespaces?.Cgroup),
         }.Where(n => n.Item2 is not (null or "none" or "private" or "shareable") && !n.Item2.StartsWith("service:", StringComparison.Ordinal)).Select(n => Privilege.Of(n.Item1, n.Item2!));
+
+    private static bool IsTmpfs(IReadOnlyDictionary<string, string> options) =>
+        options.GetValueOrDefault("type") == "tmpfs" && options.GetValueOrDefault("device", "tmpfs") == "tmpfs"
+        && options.GetValueOrDefault("o", "").Split(',', StringSplitOptions.RemoveEmptyEntries).All(o => TmpfsOptions.Contains(o.Split('=')[0]));
 
     private static string Bare(string capability) => capability.StartsWith("CAP_", StringComparison.OrdinalIgnoreCase) ? capability[4..] : capability;
 }

@@ -30,6 +30,12 @@ public sealed record Stack(
     /// </summary>
     public IReadOnlyList<string>? GrantedAccess { get; init; }
 
+    /// <summary>
+    /// Volumes that its last deployer may use only because Gantry creates them and they lead nowhere else. A node that has another volume of
+    /// such a name does not mount it. Null: deployed by an operator, or by an earlier version.
+    /// </summary>
+    public IReadOnlyList<string>? PlainVolumes { get; init; }
+
     /// <summary>Stopped by <c>stack stop</c>; a deploy starts it again.</summary>
     public bool IsStopped { get; init; }
 

@@ -79,6 +79,9 @@ public sealed record AssignedTask(
     /// <inheritdoc cref="Stacks.Stack.GrantedAccess"/>
     public IReadOnlyList<string>? GrantedAccess { get; init; }
 
+    /// <inheritdoc cref="Stacks.Stack.PlainVolumes"/>
+    public IReadOnlyList<string>? PlainVolumes { get; init; }
+
     /// <summary>12 letters of the id: enough to be unique on a node, and short enough to read.</summary>
     private const int IdLettersInNames = 12;
 

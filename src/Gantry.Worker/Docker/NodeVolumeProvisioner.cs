@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
@@ -42,6 +43,17 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             ct);
         _firstUses.TryRemove(volume, out _);
         _made.Raise();
+    }
+
+    /// <summary>Checks a volume as it is here, which the manager may not have known at the deploy.</summary>
+    /// <exception cref="EngineException">It is not of this cluster, or leads out of the engine's folder.</exception>
+    public async Task RequirePlainAsync(string volume, CancellationToken ct)
+    {
+        var isPlain = await FindAsync(volume, ct) is { } found
+            ? IsOurs(found) && !HostPrivilegeDetector.ReachesOut(SpecOf(found, wanted: null))
+            : _assigned.GetValueOrDefault(volume) is not { } spec || !HostPrivilegeDetector.ReachesOut(spec);
+        if (!isPlain)
+            throw EngineException.Refused(null, new EngineCallDescription("mount the volume", volume), "on this node it was not created by Gantry, or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
     }
 
     /// <summary>

@@ -23,8 +23,12 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
         RefuseUngranted(task);
         foreach (var attachment in task.Container.Networks)
             await node.Networks.EnsureAsync(attachment.Network, ct);
-        foreach (var mount in task.Container.Mounts.Where(m => m is { Type: MountType.Volume, Source: not null }))
-            await node.Volumes.EnsureAsync(mount.Source ?? "", ct);
+        foreach (var volume in task.Container.Mounts.Where(m => m.Type == MountType.Volume).Select(m => m.Source).OfType<string>())
+        {
+            if (task.PlainVolumes?.Contains(volume) is true)
+                await node.Volumes.RequirePlainAsync(volume, ct);
+            await node.Volumes.EnsureAsync(volume, ct);
+        }
 
         task = task with { Container = await TaskPlaceholderExpander.FillAsync(task, node.Self, node.Engine, ct) };
         task = task with { Container = await node.Files.MountAsync(task, node.Self, node.Engine, ct) };

@@ -5,6 +5,7 @@ using Gantry.Manager.Control;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
@@ -14,7 +15,7 @@ namespace Gantry.Tests.Manager.Api;
 /// <summary>S24, S25, S31 and S55: who may change stacks and no more gets nothing of a node, neither through a stack nor through what somebody else deployed.</summary>
 public sealed class StackHostPrivilegeDetectorTests
 {
-    private const string Plain = "services: {web: {image: a, environment: {A: b}, volumes: ['v:/v', '/anonymous', {type: tmpfs, target: /t}], cap_add: [CHOWN], cap_drop: [ALL], security_opt: ['no-new-privileges:true'], sysctls: {net.core.somaxconn: 1}, ipc: private, logging: {driver: local, options: {max-size: 1m}}, network_mode: none}, beside: {image: a, network_mode: 'service:web'}}\nvolumes: {v: {}}";
+    private const string Plain = "services: {web: {image: a, environment: {A: b}, volumes: ['v:/v', '/anonymous', {type: tmpfs, target: /t}], cap_add: [CHOWN], cap_drop: [ALL], security_opt: ['no-new-privileges:true'], sysctls: {net.core.somaxconn: 1}, ipc: private, logging: {driver: local, options: {max-size: 1m}}, network_mode: none}, beside: {image: a, network_mode: 'service:web'}}\nvolumes: {v: {driver_opts: {type: tmpfs, device: tmpfs, o: 'size=1m,uid=1'}}}";
 
     public static TheoryData<string, string> Reaching => new()
     {
@@ -30,6 +31,11 @@ public sealed class StackHostPrivilegeDetectorTests
         { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: none, o: bind, device: /}}}", "volumes.shop_v: driver local with device=/, o=bind, type=none" },
         { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: overlay, device: overlay, o: 'lowerdir=/,upperdir=/u,workdir=/w'}}}", "volumes.shop_v: driver local" },
         { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: nfs, o: addr=10.0.0.1, device: ':/'}}}", "volumes.shop_v: driver local" },
+        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: tmpfs, o: bind, device: /srv}}}", "volumes.shop_v: driver local with device=/srv" },
+        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: tmpfs, o: 'size=1m,rbind', device: tmpfs}}}", "volumes.shop_v: driver local" },
+        { Web("volumes: ['/srv:/h'], x-gantry: {cron: {schedule: '@daily'}}"), "services.web.volumes: /srv of the node" },
+        { Web("volumes: ['/srv:/h'], deploy: {mode: replicated-job}"), "services.web.volumes: /srv of the node" },
+        { Web("cgroup: host"), "services.web.cgroup: host" },
         { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver: plugin}}", "volumes.shop_v: driver plugin" },
         { Web("secrets: [k]") + "\nsecrets: {k: {driver: vault, driver_opts: {path: root}}}", "services.web.secrets: of driver vault" },
         { "services: {web: {image: 'localhost:5000/a'}}", "services.web.image: registry localhost:5000 on the node" },
@@ -314,6 +320,34 @@ public sealed class StackHostPrivilegeDetectorTests
 
         Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
         Assert.Contains("device=/etc", await refused.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Nodes_are_told_which_volumes_must_be_plain_until_an_operator_deploys_the_same()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        foreach (var (rights, expected) in new[] { (AccessLevel.Write, "shop_v"), (AccessLevel.Operate, null) })
+        {
+            rig.Rights = rights;
+            (await PutAsync(rig, Web("volumes: ['v:/v']") + "\nvolumes: {v: {}}", "")).EnsureSuccessStatusCode().Dispose();
+            await rig.WhenInServiceAsync("shop", 1);
+            await rig.WhenThroughAsync();
+
+            var state = rig.Store.Current;
+            Assert.Equal(expected, NodeAssignments.For(ClusterWideAssignments.Of(state), state.FindNode("n1")!.Id).Tasks.Values.Single().PlainVolumes?.Single());
+        }
+    }
+
+    [Fact]
+    public async Task What_an_administrator_deploys_with_access_to_the_node_is_on_record()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var ana = ("Authorization", await UserTests.TokenAsync(rig, "ana", "admin"));
+
+        (await PutAsync(rig, Web("privileged: true"), "", ana)).EnsureSuccessStatusCode().Dispose();
+
+        Assert.Contains((await rig.GetAsync("/v1/events", ApiJsonContext.Default.ListResponseEventItem)).Items, e => e.Event is { Type: EventType.StackDeployed, Actor: "ana", Stack: "shop" });
+        Assert.Equal(["privileged: true"], rig.Store.Current.FindStack("shop")?.GrantedAccess);
     }
 
     private static string Web(string line) => $"services: {{web: {{image: a, {line}}}}}";

@@ -122,10 +122,15 @@ public sealed class UserTests
         var dora = await TokenAsync(rig, "dora", "deployer:shop");
 
         (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/theirs", """{"value":"eA=="}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.DeployAsync("blog", "services: {web: {image: web:1, configs: [c]}}\nconfigs: {c: {content: theirs}}")).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenInServiceAsync("blog", 1);
 
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['d:/d']", "volumes: {d: {name: pgdata}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("networks: [n]", "networks: {n: {external: true, name: other_default}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("secrets: [theirs]", "secrets: {theirs: {external: true}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("x-gantry: {ingress: {host: a.test, port: 80, basic_auth: theirs}}", ""));
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, await DeployAsync("networks: [n]", "networks: {n: {name: blog_default}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("configs: [c]", "configs: {c: {name: blog_c, content: mine}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['theirs:/d']", "volumes: {theirs: {}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['backup_data:/d']", "volumes: {backup_data: {}}"));
         Assert.Equal(HttpStatusCode.Accepted, await DeployAsync("volumes: ['old:/o', 'db_data:/d']", "volumes: {old: {}, db_data: {}}"));
@@ -302,7 +307,12 @@ public sealed class UserTests
         using var again = await LogInAsync(rig, new LoginRequest("eve", Password, code, Browser: true));
         Assert.Equal(HttpStatusCode.Conflict, again.StatusCode);
 
-        var session = ("Cookie", cookie.Split(';')[0]);
+        var before = ("Cookie", cookie.Split(';')[0]);
+        using var second = await rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(new LoginRequest("ana", Password, Browser: true), ApiJsonContext.Default.LoginRequest), before, ("Origin", "http://localhost"));
+        using var replaced = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, before);
+        Assert.Equal(HttpStatusCode.Unauthorized, replaced.StatusCode);
+
+        var session = ("Cookie", second.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
         using var foreign = await rig.SendAsync(HttpMethod.Post, "/v1/logout", null, session, ("Origin", "https://evil.test"));
         Assert.Equal(HttpStatusCode.Forbidden, foreign.StatusCode);
         using var own = await rig.SendAsync(HttpMethod.Post, "/v1/logout", null, session, ("Origin", "http://localhost"));

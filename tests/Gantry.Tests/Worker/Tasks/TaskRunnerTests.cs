@@ -81,6 +81,28 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         Assert.Equal(!runs, said.Message?.Contains("volumes: /etc of the node", StringComparison.Ordinal));
     }
 
+    /// <summary>S24 and S26: the node may have joined after the deploy.</summary>
+    [Theory]
+    [InlineData(true, WorkerNode.Cluster, null, true)]
+    [InlineData(true, WorkerNode.Cluster, "/srv", false)]
+    [InlineData(true, "another", null, false)]
+    [InlineData(false, "another", "/srv", true)]
+    public async Task A_volume_that_must_be_plain_is_mounted_only_if_it_is_so_on_this_node(bool mustBePlain, string cluster, string? device, bool runs)
+    {
+        var made = new CreateVolumeRequest("data")
+        {
+            Labels = new Dictionary<string, string> { [GantryObjectLabels.Cluster] = cluster },
+            DriverOpts = device is null ? null : new Dictionary<string, string> { ["type"] = "none", ["o"] = "bind", ["device"] = device },
+        };
+        await _worker.Engine.Volumes.CreateAsync(made, TestContext.Current.CancellationToken);
+        var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { Mounts = [new Gantry.Model.Services.Mount(MountType.Volume, "data", "/data")] }) with { PlainVolumes = mustBePlain ? ["data"] : null };
+        _worker.Run(task);
+
+        await _worker.ReachesAsync(task, runs ? TaskState.Running : TaskState.Failed);
+
+        Assert.Equal(runs ? 1 : 0, (await _worker.ContainersAsync()).Count);
+    }
+
     [Fact]
     public async Task A_wanted_task_is_pulled_created_started_and_told_to_run_with_its_addresses()
     {
