@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Client;
 using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
@@ -38,7 +39,36 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
         var files = Directory.EnumerateFiles(_server.DataDirectory, "*", SearchOption.AllDirectories).Append(_server.ConfigPath);
 
         Assert.Equal(UnixFileMode.None, File.GetUnixFileMode(_server.DataDirectory) & OfOthers);
-        Assert.All(files.Where(f => !f.StartsWith(_server.DataDirectory, StringComparison.Ordinal)), f => Assert.Equal(UnixFileMode.None, File.GetUnixFileMode(f) & OfOthers));
+        Assert.All(files, f => Assert.Equal(UnixFileMode.None, File.GetUnixFileMode(f) & OfOthers));
+    }
+
+    /// <summary>S08.</summary>
+    [Fact]
+    public async Task A_token_is_in_no_file_of_the_server_and_not_in_its_log()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var admin = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };
+        (await admin.RunAsync(ct, "user", "create", "ci", "--role", "viewer", "--no-password")).Expect(0);
+        var token = (await admin.RunAsync(ct, "token", "create", "for-this-test", "--user", "ci")).Expect(0).Output.Trim();
+        Assert.Equal(HttpStatusCode.OK, await AskAsync("/v1/system", Bearer(token)));
+
+        Assert.Equal(0, (await HostTool.TryRunAsync(ct, "grep", "-rlaF", "for-this-test", _server.DataDirectory)).ExitCode);
+        Assert.Equal(1, (await HostTool.TryRunAsync(ct, "grep", "-rlaF", token.Split('-')[^1], _server.DataDirectory)).ExitCode);
+        Assert.DoesNotContain(token.Split('-')[^1], _server.Log, StringComparison.Ordinal);
+    }
+
+    /// <summary>S20: without a length, so that the server learns its size only by reading.</summary>
+    [Fact]
+    public async Task A_body_of_100_MiB_is_refused_and_costs_less_than_50()
+    {
+        var before = _server.PeakMemory;
+
+        var status = await HostTool.RunAsync(TestContext.Current.CancellationToken, "sh", "-c", $"""
+            head -c 100M /dev/zero | tr '\0' ' ' | curl -s -o /dev/null -w '%{"{http_code}"}' --unix-socket {_server.SocketPath} -T - -H 'Content-Type: application/json' http://localhost/v1/stacks/large || true
+            """);
+
+        Assert.Equal("413", status);
+        Assert.InRange(_server.PeakMemory - before, 0, 50 << 20);
     }
 
     private const UnixFileMode OfOthers = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute

@@ -67,6 +67,7 @@ public sealed class PageActionTests
         await SteerReleaseAsync($"{release}");
         await UseHistoryAndEditorAsync();
         await ReplaceTasksAsync();
+        await RollBackFromOverviewAsync();
         await RemoveStackAndVolumeAsync();
         Assert.False(await Page.GetByText("This page has stopped working").IsVisibleAsync());
         await ChangePasswordAsync();
@@ -281,6 +282,19 @@ public sealed class PageActionTests
         await Page.GetByText("could not pull image").First.WaitForAsync();
         await Button("Roll back").ClickAsync();
         await State("running").WaitForAsync();
+    }
+
+    private async Task RollBackFromOverviewAsync()
+    {
+        const string Working = "services: {app: {image: 'busybox:1.36', init: true, command: sleep 100000, deploy: {update_config: {monitor: 1s, order: stop-first, failure_action: continue}}}}";
+        await Server.DeployAndWaitAsync("crashing", Working, Ct);
+        await Server.Api.DeployAsync("crashing", Working.Replace("100000", "no-number", StringComparison.Ordinal), Ct);
+
+        await _browser.OpenAsync("");
+        await Button("Roll back").ClickAsync();
+
+        await Server.UntilAsync(token => Server.IsInServiceAsync("crashing", token), Eventually.Patience, "the version before runs", Ct);
+        (await _cluster.GantryAsync(Ct, "stack", "rm", "crashing", "--yes")).Expect(0);
     }
 
     private async Task RemoveStackAndVolumeAsync()

@@ -158,6 +158,12 @@ public sealed class PageTests
 
         await InspectPagesAsync("busy", [.. Lists, "stacks/shop", "stacks/shop?tab=logs", "stacks/shop?tab=history", "stacks/shop?tab=deployments", "stacks/shop?tab=events", "map?by=cpu", "nowhere", "services/shop_web", "services/shop_web?tab=logs", "services/shop_web?tab=settings", "deploy/shop", "nodes/m1", "jobs?job=shop_report", "secrets?name=api_key"]);
 
+        await browser.OpenAsync("nodes/m2");
+        await Button("Remove").ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
+        await page.GetByText("m2 is removed.").WaitForAsync();
+        Assert.DoesNotContain((await cluster.Server.Api.NodesAsync(Ct)).Items, n => n.Name == "m2");
+
         await Button("Log out").ClickAsync();
         await Heading("Log in to Gantry").WaitForAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));

@@ -42,6 +42,18 @@ public sealed class PageTroubleTests
         Assert.InRange(shown - here, TimeSpan.Zero, TimeSpan.FromSeconds(30));
         await browser.OpenAsync("services/shop_web?tab=settings");
         await page.GetByText(Markup, new() { Exact = true }).WaitForAsync();
+
+        // A label, and the name of a token, which its event repeats.
+        (await cluster.GantryAsync(Ct, "node", "update", "m1", "--label-add", $"markup={Markup}")).Expect(0);
+        await browser.OpenAsync("nodes/m1");
+        await page.GetByText($"markup={Markup}").First.WaitForAsync();
+        (await cluster.GantryAsync(Ct, "token", "create", Markup, "--user", "ana")).Expect(0);
+        foreach (var path in (string[])["settings?tab=tokens", "events"])
+        {
+            await browser.OpenAsync(path);
+            await page.GetByText(Markup).First.WaitForAsync();
+        }
+
         Assert.NotEqual("ran", await page.TitleAsync());
 
         // Nor would markup have styles, if it ever got into the page.

@@ -42,6 +42,16 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
         }
     }
 
+    /// <summary>The most that it has had resident, in bytes.</summary>
+    public long PeakMemory
+    {
+        get
+        {
+            Started.Refresh();
+            return Started.PeakWorkingSet64;
+        }
+    }
+
     private Process Started => _process ?? throw new InvalidOperationException("It was never started.");
 
     /// <param name="environment">Instead of every <c>GANTRY_</c> variable that the tests were started with.</param>

@@ -65,6 +65,9 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
+    /// <inheritdoc cref="GantryProcess.PeakMemory"/>
+    public long PeakMemory => _process.PeakMemory;
+
     /// <param name="engineSocket">Another way to the engine than the usual one.</param>
     public static Task<ServerProcess> StartAsync(LocalEngine engine, CancellationToken ct, string? engineSocket = null) =>
         StartAsync(new ServerPlace(engine.Engine, engineSocket ?? engine.Address.SocketPath), ct);

@@ -136,6 +136,30 @@ public sealed class AttackTests
         Assert.Single(rig.Store.Current.Stacks);
     }
 
+    /// <summary>S03: what is of their own stack comes last, so everything before it has had its turn.</summary>
+    [Theory]
+    [InlineData("events")]
+    [InlineData("stacks")]
+    [InlineData("services")]
+    [InlineData("tasks")]
+    [InlineData("deployments")]
+    public async Task A_stream_tells_a_role_in_one_stack_nothing_of_another(string list)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        using var stream = await rig.SendAsync(HttpMethod.Get, $"/v1/{list}?watch=true", null, ("Authorization", await UserTests.TokenAsync(rig, "dora", "viewer:shop")));
+        using var lines = new StreamReader(await stream.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken));
+
+        (await rig.DeployAsync("vault", "services: {web: {image: web:1}}")).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenInServiceAsync("vault", 1);
+        await rig.DeployedAsync();
+
+        for (var line = ""; !line.Contains("shop", StringComparison.Ordinal);)
+        {
+            line = await lines.ReadLineAsync(TestContext.Current.CancellationToken) ?? throw new EndOfStreamException();
+            Assert.DoesNotContain("vault", line, StringComparison.Ordinal);
+        }
+    }
+
     /// <summary>S06, S09, S13: what is no token. There are no signed tokens whose algorithm a caller could choose.</summary>
     [Fact]
     public async Task Nothing_but_the_token_itself_is_accepted()
