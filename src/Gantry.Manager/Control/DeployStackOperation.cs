@@ -37,7 +37,7 @@ internal sealed class DeployStackOperation(
             return Refusal(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
         if (outcome is not ComposeReadOutcome.ParsedCompose read)
             throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
-        if ((caller.RefuseReach(StackHostPrivilegeDetector.Of(run.State, read.Stack)) ?? caller.RefuseForeign(CrossStackReferenceFinder.Of(run.State, read.Stack with { Name = name }))) is { } forbidden)
+        if ((caller.RefuseReach(StackHostPrivilegeDetector.Of(run.State, read.Stack with { Name = name })) ?? caller.RefuseForeign(CrossStackReferenceFinder.Of(run.State, read.Stack with { Name = name }))) is { } forbidden)
             return Refusal(forbidden, dryRun);
         var problems = new List<string>();
         var values = new ComposeBundleSecretReader(secrets).Read(read.Stack, request.Bundle with { Variables = read.Variables }, problems);

@@ -19,13 +19,16 @@ internal static class StackHostPrivilegeDetector
     [
         .. stack.Services.SelectMany(s => OfContainer(s.Name, s.Container)),
         .. stack.Services.SelectMany(s => OfEngineRequests(state, s.Name, s.Container)),
+        .. stack.Services.SelectMany(s => OfAnnotations(s.Name, s.Container)),
+        .. NeighboursOf(state, stack).SelectMany(s => OfTasks(state, s)),
         .. OfNetworks(stack.Networks),
+        .. stack.Networks.SelectMany(n => OfSubnets(state, stack.Name, n)),
         .. stack.Networks.Where(n => n.External).SelectMany(n => OfExternalNetwork(state, n.Name)),
         .. OfVolumes(stack.Volumes),
         .. stack.Volumes.SelectMany(v => OfVolume(state, v.Name, v.External)),
     ];
 
-    /// <summary>Checks one container with the networks and volumes that it uses. A sidecar also has the access of the container beside it.</summary>
+    /// <summary>Checks one container with the networks and volumes that it uses. A sidecar also has the access of the container beside it, and so has one whose processes it shares.</summary>
     public static IEnumerable<Privilege> Of(Snapshot state, string stack, string service, ContainerSpec container)
     {
         List<Privilege> found = [];
@@ -40,6 +43,7 @@ internal static class StackHostPrivilegeDetector
                 (name, container) = (host, beside.Container);
         }
 
+        found.AddRange(state.ServicesOf(stack).Where(s => !s.IsRemoved && s.Container.Namespaces?.Pid == $"service:{service}").SelectMany(s => OfContainer(s.Name, s.Container)));
         return found;
     }
 
@@ -74,6 +78,10 @@ internal static class StackHostPrivilegeDetector
 
     public static IEnumerable<Privilege> OfVolume(Snapshot state, string volume) => OfVolume(state, volume, state.FindVolume(volume)?.Spec.External == true);
 
+    /// <summary>Whoever writes to a volume may decide what runs in the containers that mount it.</summary>
+    public static IEnumerable<Privilege> OfVolumeUsers(Snapshot state, string volume) =>
+        state.Services.Where(s => !s.IsRemoved && VolumesOf(s.Container).Contains(volume)).SelectMany(s => OfTasks(state, s));
+
     /// <summary>
     /// What workers may give the containers of a stack once this is deployed by somebody who may: what it asks for, and what those of
     /// earlier revisions were given, which an update may return to.
@@ -89,9 +97,43 @@ internal static class StackHostPrivilegeDetector
     }
 
     /// <returns>See <see cref="Stack.PlainVolumes"/>.</returns>
-    public static IReadOnlyList<string>? PlainVolumes(Snapshot state, StackSpec stack, AccessLevel deployer) => deployer >= AccessLevel.Operate
-        ? null
-        : [.. stack.Volumes.Where(v => !HostPrivilegeDetector.ReachesOut(v) && !OfVolume(state, v.Name, v.External).Any()).Select(v => v.Name)];
+    public static IReadOnlyList<string>? PlainVolumes(Snapshot state, StackSpec stack, AccessLevel deployer) => deployer >= AccessLevel.Operate ? null :
+    [
+        .. stack.Volumes.Where(v => !HostPrivilegeDetector.ReachesOut(v) && !OfVolume(state, v.Name, v.External).Any()).Select(v => v.Name),
+
+        // Services that have left the file run on.
+        .. (state.FindStack(stack.Name)?.PlainVolumes ?? []).Except(stack.Volumes.Select(v => v.Name)).Intersect(state.ServicesOf(stack.Name).SelectMany(s => VolumesOf(s.Container))),
+    ];
+
+    // Services that run already and that those of the file reach into: as a sidecar, by shared processes, or by a volume.
+    private static IEnumerable<Service> NeighboursOf(Snapshot state, StackSpec stack)
+    {
+        var names = stack.Services.Select(s => s.Name).ToHashSet();
+        var hosts = stack.Services.Select(s => s.Container.SidecarOf).ToHashSet();
+        var volumes = stack.Services.SelectMany(s => VolumesOf(s.Container)).ToHashSet();
+        var own = state.ServicesOf(stack.Name).Where(s => hosts.Contains(s.Name) || (!names.Contains(s.Name) && names.Any(n => s.Container.Namespaces?.Pid == $"service:{n}")));
+        var mounting = volumes.Count == 0 ? [] : state.Services.Where(s => (s.Stack != stack.Name || !names.Contains(s.Name)) && VolumesOf(s.Container).Any(volumes.Contains));
+        return own.Concat(mounting).Where(s => !s.IsRemoved);
+    }
+
+    // An update may return to the revision that its tasks still have.
+    private static IEnumerable<Privilege> OfTasks(Snapshot state, Service service) =>
+        state.TasksOf(service.Id).Where(t => t.IsLive).Select(t => t.Revision).Distinct().Select(r => state.FindRevision(service.Id, r)?.Container).OfType<ContainerSpec>()
+            .Append(service.Container).SelectMany(c => Of(state, service.Stack, service.Name, c));
+
+    private static IEnumerable<string> VolumesOf(ContainerSpec container) => container.Mounts.Where(m => m.Type is MountType.Volume).Select(m => m.Source).OfType<string>();
+
+    // They are settings of the runtime, which is a root process on the node.
+    private static IEnumerable<Privilege> OfAnnotations(string service, ContainerSpec container) =>
+        container.Annotations.Keys.Select(key => Privilege.Of($"services.{service}.annotations: {key}", "annotations", key));
+
+    // A node sends all its traffic for a network's subnet to the containers there.
+    private static IEnumerable<Privilege> OfSubnets(Snapshot state, string stack, NetworkSpec network)
+    {
+        var known = state.FindNetwork(network.Name) is { } existing && existing.Stack == stack ? existing.Spec : null;
+        return new[] { network.Subnet, network.Ipv6Subnet }.Except([known?.Subnet, known?.Ipv6Subnet]).OfType<string>()
+            .Select(subnet => Privilege.Of($"networks.{network.Name}: subnet {subnet}", "networks.subnet", subnet));
+    }
 
     // A volume that exists is used as it is, whatever the file says of it: also one of another stack, or of one that is gone.
     private static IEnumerable<VolumeSpec> Existing(Snapshot state, string volume) =>
@@ -133,6 +175,7 @@ internal static class CrossStackReferenceFinder
     public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
     [
         .. stack.Networks.Where(n => n.External).Select(n => Privilege.Of($"networks.{n.Name}: external", "external.networks", n.Name)),
+        .. stack.Networks.Where(n => !n.External && state.FindNetwork(n.Name) is { } known && known.Stack != stack.Name).Select(n => Privilege.Of($"networks.{n.Name}: exists already", "external.networks", n.Name)),
         .. stack.Volumes.Where(v => v.External).Select(v => Privilege.Of($"volumes.{v.Name}: external", "external.volumes", v.Name)),
         .. stack.Volumes.Where(v => !v.External && IsOfOthers(state, stack.Name, v.Name)).Select(v => Privilege.Of($"volumes.{v.Name}: exists already", "external.volumes", v.Name)),
         .. from service in stack.Services

@@ -17,7 +17,8 @@ public static class HostPrivilegeDetector
     };
 
     // Any other may change what is mounted: with `bind`, the kernel ignores the type.
-    private static readonly string[] TmpfsOptions = ["size", "nr_inodes", "mode", "uid", "gid", "ro", "rw", "noexec", "exec", "nosuid", "nodev", "noatime"];
+    private static readonly string[] TmpfsOptions =
+        ["size", "nr_blocks", "nr_inodes", "noswap", "mode", "uid", "gid", "ro", "rw", "noexec", "exec", "nosuid", "nodev", "noatime", "nodiratime", "relatime"];
 
     /// <summary>
     /// Whether a volume is more than a folder of the engine or a tmpfs. Everything else that the local driver mounts is on the node or on
@@ -70,7 +71,7 @@ public static class HostPrivilegeDetector
         }.Where(n => n.Item2 is not (null or "none" or "private" or "shareable") && !n.Item2.StartsWith("service:", StringComparison.Ordinal)).Select(n => Privilege.Of(n.Item1, n.Item2!));
 
     private static bool IsTmpfs(IReadOnlyDictionary<string, string> options) =>
-        options.GetValueOrDefault("type") == "tmpfs" && options.GetValueOrDefault("device", "tmpfs") == "tmpfs"
+        options.GetValueOrDefault("type") == "tmpfs" && options.GetValueOrDefault("device", "tmpfs") is "tmpfs" or "none"
         && options.GetValueOrDefault("o", "").Split(',', StringSplitOptions.RemoveEmptyEntries).All(o => TmpfsOptions.Contains(o.Split('=')[0]));
 
     private static string Bare(string capability) => capability.StartsWith("CAP_", StringComparison.OrdinalIgnoreCase) ? capability[4..] : capability;
@@ -89,8 +90,8 @@ public sealed record Privilege(string Description, string Rule)
 
     private static readonly string[] RuleFields =
     [
-        "cap_add", "cgroup", "cgroup_parent", "device_cgroup_rules", "devices", "devices.driver", "external.configs", "external.networks", "external.secrets", "external.volumes",
-        "image.registry", "ipc", "logging.driver", "network_mode", "networks.driver", "pid", "post_start.privileged", "pre_stop.privileged", "privileged", "runtime", "secrets.driver", "security_opt", "sysctls",
+        "annotations", "cap_add", "cgroup", "cgroup_parent", "device_cgroup_rules", "devices", "devices.driver", "external.configs", "external.networks", "external.secrets", "external.volumes",
+        "image.registry", "ipc", "logging.driver", "network_mode", "networks.driver", "networks.subnet", "pid", "post_start.privileged", "pre_stop.privileged", "privileged", "runtime", "secrets.driver", "security_opt", "sysctls",
         "userns_mode", "uts", "volumes", "volumes.driver",
     ];
 

@@ -106,10 +106,10 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api)
 
     public async Task RestoreAsync(HttpContext http, CancellationToken ct)
     {
-        http.RefuseUse(StackHostPrivilegeDetector.OfVolume(api.Store.Current, http.RouteText("volume")));
+        var (volume, isForced, state) = (http.RouteText("volume"), http.QueryFlag("force"), api.Store.Current);
+        http.RefuseUse(StackHostPrivilegeDetector.OfVolume(state, volume).Concat(StackHostPrivilegeDetector.OfVolumeUsers(state, volume)));
         if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(VolumeOperationResult.Protocol))
             throw ApiProblemFactory.InvalidRequest($"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'.");
-        var (volume, isForced) = (http.RouteText("volume"), http.QueryFlag("force"));
         var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.QueryText("node"));
         if (!isForced && VolumeLocator.InUse(api.Store.Current, volume, node) is { } used)
             throw ApiProblemFactory.Refused(used);

@@ -35,6 +35,8 @@ public sealed class StackHostPrivilegeDetectorTests
         { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: tmpfs, o: 'size=1m,rbind', device: tmpfs}}}", "volumes.shop_v: driver local" },
         { Web("volumes: ['/srv:/h'], x-gantry: {cron: {schedule: '@daily'}}"), "services.web.volumes: /srv of the node" },
         { Web("volumes: ['/srv:/h'], deploy: {mode: replicated-job}"), "services.web.volumes: /srv of the node" },
+        { Web("annotations: {team: blue}"), "services.web.annotations: team" },
+        { Web("networks: [n]") + "\nnetworks: {n: {ipam: {config: [{subnet: 192.0.2.0/24}]}}}", "networks.shop_n: subnet 192.0.2.0/24" },
         { Web("cgroup: host"), "services.web.cgroup: host" },
         { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver: plugin}}", "volumes.shop_v: driver plugin" },
         { Web("secrets: [k]") + "\nsecrets: {k: {driver: vault, driver_opts: {path: root}}}", "services.web.secrets: of driver vault" },

@@ -129,7 +129,7 @@ public sealed class UserTests
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("networks: [n]", "networks: {n: {external: true, name: other_default}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("secrets: [theirs]", "secrets: {theirs: {external: true}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("x-gantry: {ingress: {host: a.test, port: 80, basic_auth: theirs}}", ""));
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, await DeployAsync("networks: [n]", "networks: {n: {name: blog_default}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("networks: [n]", "networks: {n: {name: blog_default}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("configs: [c]", "configs: {c: {name: blog_c, content: mine}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['theirs:/d']", "volumes: {theirs: {}}"));
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['backup_data:/d']", "volumes: {backup_data: {}}"));
