@@ -158,6 +158,9 @@ public sealed class PageTests
 
         await InspectPagesAsync("busy", [.. Lists, "stacks/shop", "stacks/shop?tab=logs", "stacks/shop?tab=history", "stacks/shop?tab=deployments", "stacks/shop?tab=events", "map?by=cpu", "nowhere", "services/shop_web", "services/shop_web?tab=logs", "services/shop_web?tab=settings", "deploy/shop", "nodes/m1", "jobs?job=shop_report", "secrets?name=api_key"]);
 
+        // A node with the only copy of a volume's data is not removed.
+        (await cluster.GantryAsync(Ct, "stack", "rm", "shop", "--volumes", "--yes")).Expect(0);
+        await Eventually.HoldsAsync(async ct => (await cluster.GantryAsync(ct, "node", "rm", "m2", "--dry-run")).ExitCode == 0, Eventually.Patience, () => cluster.StoryAsync("m2 holds nothing"), Ct);
         await browser.OpenAsync("nodes/m2");
         await Button("Remove").ClickAsync();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
