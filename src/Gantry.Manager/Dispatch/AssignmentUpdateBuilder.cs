@@ -59,8 +59,8 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
             now = now.WithNamesOf(told);
         now = Announced(now, shared.State.Revision.Number);
         var next = told is null ? now.Full(term, _version + 1) : now.Since(told, term, _version + 1);
-        if (Version < WorkerProtocolVersion.PartialParts && next?.Networks is { } networks)
-            next = next with { Networks = [.. networks.Select(n => n with { Parts = now.Networks.Single(o => o.Spec.Name == n.Spec.Name).Parts, GoneParts = null })] };
+        if (Version < WorkerProtocolVersion.PartialParts && next is not null)
+            next = ForEarlierRelease(next, now, hasMesh: shared.State.Find(node)?.Mesh is not null);
 
         // In this order: other sessions ask at any moment whether this node has applied what it was told.
         if (next is not null)
@@ -68,6 +68,13 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
         _told = now;
         return next;
     }
+
+    // A worker from before the mesh cannot tell which backends are on other nodes, and would send clients there in vain.
+    private static Assignments ForEarlierRelease(Assignments next, NodeAssignments now, bool hasMesh) => next with
+    {
+        Networks = next.Networks?.Select(n => n with { Parts = now.Networks.Single(o => o.Spec.Name == n.Spec.Name).Parts, GoneParts = null }).ToList(),
+        Routes = hasMesh ? next.Routes : next.Routes?.Select(r => r with { Backends = [.. r.Backends.Where(b => !b.IsRemote)] }).ToList(),
+    };
 
     private bool IsEverywhere(TaskId task) => isEverywhere is null || isEverywhere(_stopping.GetValueOrDefault(task));
 
