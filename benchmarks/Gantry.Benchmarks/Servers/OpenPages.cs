@@ -66,7 +66,7 @@ internal static class OpenPages
 
     private static async Task<string> TokenAsync(BenchServer server, CancellationToken ct)
     {
-        using var user = await server.Http.PutAsJsonAsync("/v1/users/reader", new StoreUserRequest([new RoleGrant(Role.Viewer)], Password: "correct horse battery"), ApiJsonContext.Default.StoreUserRequest, ct);
+        using var user = await server.Http.PutAsJsonAsync("/v1/users/reader", new PutUserRequest([new RoleGrant(Role.Viewer)], Password: "correct horse battery"), ApiJsonContext.Default.PutUserRequest, ct);
         user.EnsureSuccessStatusCode();
         using var made = await server.Http.PostAsJsonAsync("/v1/credentials", new CreateCredentialRequest(CredentialKind.Token, "pages", "reader"), ApiJsonContext.Default.CreateCredentialRequest, ct);
         made.EnsureSuccessStatusCode();

@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using System.Net;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
+using Gantry.Model.Networks;
 using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
@@ -186,7 +187,7 @@ internal sealed class ServiceSpecBuilder(
     {
         if (draft.Container.Dns is not { } dns || HasNetworkMode)
             return draft.Container.Dns;
-        var own = dns.Servers.Where(s => ImageReferenceParser.IsLoopback(IPAddress.Parse(s))).ToList();
+        var own = dns.Servers.Where(s => NetworkSubnetCalculator.IsLoopback(IPAddress.Parse(s))).ToList();
         foreach (var server in own)
             _log.Warn(draft.Value.Position, "no_effect", $"{draft.Value.Path}.dns contains {server}, a loopback address: it refers to the container itself and is ignored.", "Use a DNS server that the node can reach, or remove the address.");
         var rest = dns with { Servers = [.. dns.Servers.Except(own)] };

@@ -121,7 +121,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
 
     private static List<VolumeSpec> UsedVolumes(DeclaredStackResources scope, IReadOnlyList<ServiceSpec> services)
     {
-        var used = services.SelectMany(s => s.Container.Mounts).Where(m => m.Type is MountType.Volume).Select(m => m.Source).ToHashSet();
+        var used = services.SelectMany(s => s.Container.VolumeNames()).ToHashSet();
         return [.. scope.Volumes.Values.Where(v => used.Contains(v.Name)).DistinctBy(v => v.Name).OrderBy(v => v.Name, StringComparer.Ordinal)];
     }
 

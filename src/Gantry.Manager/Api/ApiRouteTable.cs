@@ -8,7 +8,6 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 
 namespace Gantry.Manager.Api;
@@ -56,7 +55,7 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
         where T : class =>
         Stream(pattern, ListRule<T>(summary, problems, query) with { Access = access }, (http, ct) =>
         {
-            var asked = access == AccessLevel.Read ? feed(http).For(http.Features.GetRequiredFeature<Caller>()) : feed(http);
+            var asked = access == AccessLevel.Read ? feed(http).For(http.Caller) : feed(http);
             if (http.WantsEvents)
                 return new ListWatchStream<T>(asked, api.Store, api.Time).RunAsync(http, http.ResumesAfter, ct);
             var state = api.Store.Current;
@@ -122,7 +121,7 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
                 Query = query,
                 Headers = [("Prefer", "return=minimal: the plan in the response only names the stack, which saves seconds for ten thousand tasks. A dry run ignores it."), .. headers ?? []],
                 Request = typeof(TRequest) == typeof(EmptyRequestBody) ? null : typeof(TRequest),
-                Response = typeof(ChangeResponse),
+                Response = typeof(StackChangeResponse),
             },
             async request => ChangeResponseMapper.Of(await change(request), request.WantsMinimum));
 

@@ -53,7 +53,7 @@ internal sealed record ControlOperations(
         IdGenerator ids,
         TimeProvider time,
         DataKeyCipher secrets,
-        KeyStore keys,
+        EncryptionKeyStore keys,
         WorkerStreamOpener streams,
         ClusterCertificateAuthority authority,
         Func<IReadOnlyList<string>> managers,

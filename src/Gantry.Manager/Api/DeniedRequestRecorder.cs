@@ -27,7 +27,8 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
         await next(http);
 
         // Nodes are recorded by DeniedNodeRequestRecorder.
-        if (http.Response.StatusCode == StatusCodes.Status403Forbidden && http.Features.Get<Caller>() is { Node: null } caller && http.GetEndpoint()?.DisplayName is { } route)
+        var isDenied = http.Response.StatusCode == StatusCodes.Status403Forbidden || http.Features.Get<StackChangeOutcome.Forbidden>() is not null;
+        if (isDenied && http.Features.Get<Caller>() is { Node: null } caller && http.GetEndpoint()?.DisplayName is { } route)
             await RecordAsync(caller.Actor, route, http.Request.Method, http.Request.Path.ToUriComponent());
     }
 

@@ -2,13 +2,11 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Api.Views;
-using Gantry.Manager.Control;
 using Gantry.Manager.Security;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Users;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api;
 
@@ -29,7 +27,7 @@ internal sealed class LoginEndpoint(ControlApiDependencies api)
         if (request.Browser)
         {
             // The browser forgets its old cookie, so nobody could log out of that session any more.
-            if (EncodedCredential.TryParse(http.Request.Cookies[SessionCookie.Name] ?? "", out var old) && old.Kind == CredentialKind.Session && api.Commands.Credentials.Authenticate(old) is { } owner)
+            if (SessionCookie.Of(http.Request) is { } old && api.Commands.Credentials.Authenticate(old) is { } owner)
                 await api.Commands.Credentials.RevokeAsync(old.Id, new Actor(owner.Name, address), dryRun: false, ct);
             http.Response.Cookies.Append(SessionCookie.Name, text.ToString(), SessionCookie.Options(credential.ExpiresAt));
         }
@@ -46,12 +44,12 @@ internal sealed class LoginEndpoint(ControlApiDependencies api)
         if (api.Store.Current.FindUser(name) is not { } user || !await Task.Run(() => PasswordHasher.Matches(asked.Current, user.PasswordHash), request.Aborted))
             throw ApiProblemFactory.WrongPassword("Wrong current password.");
         _limits.Succeed(address, name);
-        return ChangeResponseMapper.Done(await api.Commands.Users.StoreAsync(name, new StoreUserRequest(Password: asked.New), request.Actor, request.IsDryRun, request.Aborted));
+        return ChangeResponseMapper.Done(await api.Commands.Users.StoreAsync(name, new PutUserRequest(Password: asked.New), request.Actor, request.IsDryRun, request.Aborted));
     }
 
     public async Task LogOutAsync(HttpContext http, CancellationToken ct)
     {
-        var caller = http.Features.GetRequiredFeature<Caller>();
+        var caller = http.Caller;
         if (caller.Credential is { } credential)
             await api.Commands.Credentials.RevokeAsync(credential, caller.Actor, dryRun: false, ct);
         http.Response.Cookies.Delete(SessionCookie.Name, SessionCookie.Options(api.Time.GetUtcNow()));
@@ -74,7 +72,7 @@ internal sealed class LoginEndpoint(ControlApiDependencies api)
             throw ApiProblemFactory.Conflict("Users already exist. Log in, or ask an administrator for an account.");
         if (!CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(expected)))
             throw ApiProblemFactory.WrongPassword("Wrong code. Run 'gantry ui' on the server to get the correct one.");
-        var admin = new StoreUserRequest([new RoleGrant(Role.Admin)], Password: request.Password);
+        var admin = new PutUserRequest([new RoleGrant(Role.Admin)], Password: request.Password);
         ChangeResponseMapper.Done(await api.Commands.Users.StoreAsync(request.User, admin, new Actor(request.User, address), dryRun: false, ct));
     }
 }
@@ -83,6 +81,10 @@ internal sealed class LoginEndpoint(ControlApiDependencies api)
 internal static class SessionCookie
 {
     public const string Name = "__Host-gantry";
+
+    /// <returns>Null if the request has none, or one that is no session's.</returns>
+    public static EncodedCredential? Of(HttpRequest request) =>
+        EncodedCredential.TryParse(request.Cookies[Name] ?? "", out var session) && session.Kind == CredentialKind.Session ? session : null;
 
     public static CookieOptions Options(DateTimeOffset expires) => new() { HttpOnly = true, Secure = true, SameSite = SameSiteMode.Strict, Path = "/", Expires = expires };
 }

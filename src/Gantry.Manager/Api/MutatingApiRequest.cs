@@ -37,7 +37,7 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
     public Actor Actor => Caller.Actor;
 
     /// <exception cref="InvalidOperationException">The route is public, so there is no caller. Changes are never public.</exception>
-    public Caller Caller => Http.Features.GetRequiredFeature<Caller>();
+    public Caller Caller => Http.Caller;
 
     /// <summary>Null when the client sent none.</summary>
     public string? IdempotencyKey
@@ -177,9 +177,9 @@ internal static class ChangeResponseMapper
     {
         var plan = report.Plan(isMinimal) ?? throw new UnreachableException("A successful change has no plan.");
         List<string> notes = report.Outcome is StackChangeOutcome.Unchanged { Reason: { } reason } ? [.. report.Warnings, reason] : [.. report.Warnings];
-        var answer = new ChangeResponse(report.DeploymentId, report.Revision.ToString(), plan, notes);
+        var answer = new StackChangeResponse(report.DeploymentId, report.Revision.ToString(), plan, notes);
         var status = report.DeploymentId is null ? 200 : 202;
-        return new ApiResponse(status, JsonSerializer.SerializeToUtf8Bytes(answer, ApiJsonContext.Default.ChangeResponse));
+        return new ApiResponse(status, JsonSerializer.SerializeToUtf8Bytes(answer, ApiJsonContext.Default.StackChangeResponse));
     }
 }
 

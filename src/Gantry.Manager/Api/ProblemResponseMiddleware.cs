@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Manager.Control;
 using Gantry.Manager.Security;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -122,6 +123,14 @@ internal static class ApiProblemFactory
     public static ApiProblemException WrongPassword(string detail) => Of(401, "Login failed", "login_failed", detail);
 
     public static ApiProblemException Forbidden(string detail) => Of(403, "Not allowed", "forbidden", detail);
+
+    /// <param name="refusal">What a check of <see cref="Caller"/> returned.</param>
+    /// <exception cref="ApiProblemException">It is not null.</exception>
+    public static void ThrowIf(StackChangeOutcome.Forbidden? refusal)
+    {
+        if (refusal is not null)
+            throw Forbidden(refusal.Reason);
+    }
 
     public static ApiProblemException NotFound(string detail) => Of(404, "Not found", "not_found", detail);
 

@@ -33,7 +33,7 @@ internal sealed class RequestAuthenticator(AdminToken token, CredentialOperation
 
         if (header.Length > 0)
             return header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? OfToken(header[Scheme.Length..].Trim()) : null;
-        return EncodedCredential.TryParse(http.Request.Cookies[SessionCookie.Name] ?? "", out var session) && session.Kind == CredentialKind.Session ? credentials.Authenticate(session) : null;
+        return SessionCookie.Of(http.Request) is { } session ? credentials.Authenticate(session) : null;
     }
 
     private Caller? OfNode(HttpContext http) => http.Connection.ClientCertificate is { } certificate

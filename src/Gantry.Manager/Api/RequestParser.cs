@@ -5,7 +5,6 @@ using System.Text.Json.Serialization.Metadata;
 using Gantry.Manager.Control;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Services;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
@@ -67,13 +66,8 @@ internal static class RequestParser
                 : throw ApiProblemFactory.InvalidRequest($"'{name}' must be a time such as 2026-01-31T12:00:00Z, or seconds since 1970, but it is '{text}'.");
         }
 
-        /// <inheritdoc cref="Caller.RefuseUse"/>
-        /// <exception cref="ApiProblemException">They may not.</exception>
-        public void RefuseUse(IEnumerable<Privilege> reach)
-        {
-            if (http.Features.GetRequiredFeature<Caller>().RefuseUse(reach) is { } forbidden)
-                throw ApiProblemFactory.Forbidden(forbidden.Reason);
-        }
+        /// <summary>Who sent the request, on a route that needs credentials.</summary>
+        public Caller Caller => http.Features.GetRequiredFeature<Caller>();
 
         public bool WantsEvents => http.QueryFlag("watch") ||
             http.Request.Headers.Accept.Any(a => a?.Contains("text/event-stream", StringComparison.OrdinalIgnoreCase) == true);

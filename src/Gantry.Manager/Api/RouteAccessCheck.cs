@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using Gantry.Manager.Control;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -75,9 +76,7 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
 
     private Caller Admit(HttpContext http, RouteMetadata rule)
     {
-        var caller = http.Features.Get<WebhookCaller>()?.Caller ?? authenticate(http) ?? throw ApiProblemFactory.Unauthorized(rule.Access == AccessLevel.Node
-            ? "Only nodes can use this path. Connect with the certificate that the node received when it joined."
-            : "Authentication required: send a valid token as 'Authorization: Bearer TOKEN'.");
+        var caller = http.Features.Get<WebhookCaller>()?.Caller ?? authenticate(http) ?? throw Unauthenticated(http, rule);
         caller = caller with { Address = AddressOf(http) };
 
         // Who is refused must be known, too.
@@ -87,6 +86,15 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         if (caller.IsBrowser && MayChange(http, rule) && !IsOwnPage(http.Request))
             throw ApiProblemFactory.Forbidden("This request was sent by a page of another website, which cannot use your login to Gantry. Use an API token instead.");
         return caller.Access >= rule.Access ? caller : AdmitToStacks(http, rule, caller);
+    }
+
+    private ApiProblemException Unauthenticated(HttpContext http, RouteMetadata rule)
+    {
+        if (credentials.FirstUserCode is not null)
+            http.Response.Headers[LoginRequest.FirstUserHeader] = "required";
+        return ApiProblemFactory.Unauthorized(rule.Access == AccessLevel.Node
+            ? "Only nodes can use this path. Connect with the certificate that the node received when it joined."
+            : "Authentication required: send a valid token as 'Authorization: Bearer TOKEN'.");
     }
 
     private static bool MayChange(HttpContext http, RouteMetadata rule) =>

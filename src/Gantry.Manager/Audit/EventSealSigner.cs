@@ -22,11 +22,11 @@ internal sealed class EventSealSigner
     private const string KeyFile = "events.key";
     private const string SealedFile = "events.sealed";
 
-    private readonly KeyStore _keys;
+    private readonly EncryptionKeyStore _keys;
     private readonly byte[] _key;
     private volatile EventSealCheckpoint? _newest;
 
-    private EventSealSigner(KeyStore keys, byte[] key, EventSealCheckpoint? newest)
+    private EventSealSigner(EncryptionKeyStore keys, byte[] key, EventSealCheckpoint? newest)
     {
         _keys = keys;
         _key = key;
@@ -46,7 +46,7 @@ internal sealed class EventSealSigner
 
     /// <summary>Loads the key, or creates one.</summary>
     /// <exception cref="FormatException">A file in the key folder is damaged.</exception>
-    public static EventSealSigner Open(KeyStore keys)
+    public static EventSealSigner Open(EncryptionKeyStore keys)
     {
         if (keys.Read(KeyFile) is not { } text)
         {

@@ -73,6 +73,13 @@ internal sealed record Caller(string Name, AccessLevel Access)
             ? new StackChangeOutcome.Forbidden($"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Text(refused)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {RuleHint(refused)}")
             : null;
 
+    /// <summary>Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.</summary>
+    /// <returns>Why not, for people; null when they may.</returns>
+    public string? RefuseImageName(string image) =>
+        NotAllowed([Privilege.Of("image.name", ImageReferenceParser.NameOf(ImageReferenceParser.Familiar(image)))]) is { Count: > 0 } refused
+            ? $"The nodes know the image only by its ID, because {Name} has no permission to set the name {image} for all stacks. A deploy from this machine uses it anyway. {RuleHint(refused)}"
+            : null;
+
     private List<Privilege> NotAllowed(IEnumerable<Privilege> privileges) => Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
 
     // To be pasted into an administrator's shell, and the values are the caller's: they are quoted.

@@ -39,6 +39,7 @@ internal sealed class DeployStackOperation(
             throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
         if ((caller.RefuseReach(StackHostPrivilegeDetector.Of(run.State, read.Stack with { Name = name })) ?? caller.RefuseForeign(CrossStackReferenceFinder.Of(run.State, read.Stack with { Name = name }))) is { } forbidden)
             return Refusal(forbidden, dryRun);
+        request = WithoutRenamedImages(name, read.Stack, request);
         var problems = new List<string>();
         var values = new ComposeBundleSecretReader(secrets).Read(read.Stack, request.Bundle with { Variables = read.Variables }, problems);
         if (problems.Count > 0)
@@ -78,12 +79,12 @@ internal sealed class DeployStackOperation(
         // a refusal: that would break a pipeline because of an old difference.
         IReadOnlyList<string> warnings = [.. leftOut, .. NetworkAndVolumeDriftDetector.Warnings(tx.State, spec)];
         logins.Keep(context, request.Logins);
-        var plain = StackHostPrivilegeDetector.PlainVolumes(tx.State, spec, request.Access);
+        var next = StackHostPrivilegeDetector.WithPlain(tx.State, stack ?? new Stack(spec.Name, 0, 0, context.Now, context.Now, context.Actor.Name), spec, request.Access);
 
         // Labels, and secrets that only the ingress reads, are no part of a service.
         if (!SecretVersionSelector.Put(context, spec.Name, request.Secrets) && stack is not null && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec }))
         {
-            AllowVolumes(tx, stack, plain);
+            AllowMore(tx, stack, next);
             var again = Again(context, stack);
             return again with { Warnings = [.. again.Warnings, .. warnings] };
         }
@@ -93,20 +94,17 @@ internal sealed class DeployStackOperation(
         var (claims, granted) = (StackResourceClaimCollector.Of(spec), StackHostPrivilegeDetector.Granted(tx.State, spec));
         tx.Put(new StackRevision(
             spec.Name, to, request.Bundle, spec.Services, spec.Networks, spec.Volumes, context.Now, context.Actor.Name, request.Prune));
-        tx.Put(stack is null
-            ? new Stack(spec.Name, to, 0, context.Now, context.Now, context.Actor.Name) { Claims = claims, GrantedAccess = granted, PlainVolumes = plain }
-            : stack with
-            {
-                Revision = to,
-                Claims = claims,
-                GrantedAccess = granted,
-                PlainVolumes = plain,
-                UpdatedAt = context.Now,
-                UpdatedBy = context.Actor.Name,
-                IsStopped = false,
-                IsRemoved = false,
-                RemovesVolumes = false,
-            });
+        tx.Put(next with
+        {
+            Revision = to,
+            Claims = claims,
+            GrantedAccess = granted,
+            UpdatedAt = context.Now,
+            UpdatedBy = context.Actor.Name,
+            IsStopped = false,
+            IsRemoved = false,
+            RemovesVolumes = false,
+        });
         var deployment = context.Begin(DeploymentTrigger.Deploy, spec.Name, null, from, to);
         var replaced = spec.Services.SelectMany(next => tx.State.FindService(spec.Name, next.Name) is { IsRemoved: false } service
             ? ServiceOverrideFormatter.Replaced(service, next)
@@ -141,11 +139,11 @@ internal sealed class DeployStackOperation(
         return request.IsStrict && leftOut.Count > 0 ? new StackChangeOutcome.InvalidCompose(leftOut) : null;
     }
 
-    // With the same files, an operator or a deployer with a new rule can allow a volume that a node has refused.
-    private static void AllowVolumes(Transaction tx, Stack stack, IReadOnlyList<string>? plain)
+    // With the same files, an operator or a deployer with a new rule can allow a volume or a network that a node has refused.
+    private static void AllowMore(Transaction tx, Stack stack, Stack next)
     {
-        if (stack.PlainVolumes?.Except(plain ?? []).Any() is true)
-            tx.Put(stack with { PlainVolumes = plain });
+        if (stack.PlainVolumes?.Except(next.PlainVolumes ?? []).Any() is true || stack.PlainNetworks?.Except(next.PlainNetworks ?? []).Any() is true)
+            tx.Put(next);
     }
 
     // A user who deploys wants to know whether the stack runs: report the last failure, and wait for a deployment in progress.
@@ -207,6 +205,17 @@ internal sealed class DeployStackOperation(
         request.KeepsFiles && run.State.FindStack(name) is { } stack && run.State.FindStackRevision(name, stack.Revision) is { } revision
             ? request with { Bundle = Completed(request.Bundle, Opened(revision)) }
             : request;
+
+    // The images that a client sent stood for the names in the files of that time.
+    private DeployRequest WithoutRenamedImages(string name, StackSpec stack, DeployRequest request)
+    {
+        if (!request.KeepsFiles || run.State.FindStack(name) is not { } known || run.State.FindStackRevision(name, known.Revision) is not { } deployed)
+            return request;
+        var same = stack.Services.Where(s => deployed.Services.Any(d => d.Name == s.Name && d.Container.Image == s.Container.Image)).Select(s => s.Name).ToHashSet();
+        return request with { Bundle = request.Bundle with { BuiltImages = OfSame(request.Bundle.BuiltImages), LocalImages = OfSame(request.Bundle.LocalImages) } };
+
+        Dictionary<string, string> OfSame(IReadOnlyDictionary<string, string> images) => images.Where(i => same.Contains(i.Key)).ToDictionary();
+    }
 
     private static Bundle Completed(Bundle given, Bundle deployed) => deployed with
     {
@@ -291,8 +300,8 @@ internal sealed record PreparedStackDeployment(
     /// <summary>Refuse the deploy if there are warnings about features that engines here ignore.</summary>
     public bool IsStrict { get; init; }
 
-    /// <summary>What its deployer may do in the stack.</summary>
-    public AccessLevel Access { get; init; } = AccessLevel.Admin;
+    /// <summary>What its deployer may do in the stack; unless set, nothing that needs a role.</summary>
+    public AccessLevel Access { get; init; }
 
     /// <summary>Ids of the images that the client built, by service.</summary>
     public IReadOnlyDictionary<string, string> BuiltImages { get; init; } = ReadOnlyDictionary<string, string>.Empty;

@@ -161,7 +161,7 @@ internal static class ImageDigestPinner
         var known = before?.Container.Image == spec.Container.Image ? before.Container : null;
         var built = request.BuiltImages.GetValueOrDefault(spec.Name)
             ?? NewLocal(state, service, known, spec, request)
-            ?? (MayStay(before, spec, request) ? known?.BuiltImage : null);
+            ?? (MayStay(state, before, spec, request) ? known?.BuiltImage : null);
         return spec with
         {
             ImageByName = request.ResolveImage == ImageTagResolutionMode.Never && built is null,
@@ -169,8 +169,10 @@ internal static class ImageDigestPinner
         };
     }
 
-    private static bool MayStay(ServiceSpec? before, ServiceSpec spec, PreparedStackDeployment request) =>
-        (spec.Build is not null || before?.Build is null) && request.ResolveImage != ImageTagResolutionMode.Always;
+    // A deployer's image has no name on the nodes: where no registry knows the name either, nothing could take its place.
+    private static bool MayStay(Snapshot state, ServiceSpec? before, ServiceSpec spec, PreparedStackDeployment request) =>
+        (spec.Build is not null || before?.Build is null)
+        && (request.ResolveImage != ImageTagResolutionMode.Always || (!request.Images.Digests.ContainsKey(spec.Container.Image) && state.Images.All(i => i.Find(spec.Container.Image) is null)));
 
     /// <returns>The id of the client's own image, unless the name stands for it on the nodes anyway.</returns>
     private static string? NewLocal(Snapshot state, Service? service, ContainerSpec? known, ServiceSpec spec, PreparedStackDeployment request)
@@ -180,7 +182,10 @@ internal static class ImageDigestPinner
         var runs = service is null || known is null ? null : state.FindRevision(service.Id, service.Revision)?.ImageIdentity;
         if (runs is not null)
             return runs == id ? known?.BuiltImage : id;
-        return state.Images.All(i => i.Find(spec.Container.Image) is not { } image || image.Id == id) ? null : id;
+
+        // A deployer's image is on a node without its name. One that is on no node is only planned.
+        var named = state.Images.Select(i => i.Find(spec.Container.Image)?.Id).OfType<string>().ToList();
+        return (named.Count > 0 ? named.TrueForAll(other => other == id) : state.Images.All(i => i.Find(id) is null)) ? null : id;
     }
 
     /// <returns>

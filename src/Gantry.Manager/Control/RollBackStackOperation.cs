@@ -35,7 +35,7 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor run, Stack
 
         var to = stack.Revision + 1;
         context.Tx.Put(earlier with { Number = to, CreatedAt = context.Now, CreatedBy = context.Actor.Name, Prune = true });
-        context.Tx.Put(stack with { Revision = to, Claims = StackResourceClaimCollector.Of(spec), GrantedAccess = StackHostPrivilegeDetector.Granted(state, spec), PlainVolumes = StackHostPrivilegeDetector.PlainVolumes(state, spec, caller.Access), UpdatedAt = context.Now, UpdatedBy = context.Actor.Name, IsStopped = false });
+        context.Tx.Put(StackHostPrivilegeDetector.WithPlain(state, stack, spec, caller.Access) with { Revision = to, Claims = StackResourceClaimCollector.Of(spec), GrantedAccess = StackHostPrivilegeDetector.Granted(state, spec), UpdatedAt = context.Now, UpdatedBy = context.Actor.Name, IsStopped = false });
         var deployment = context.Begin(DeploymentTrigger.Rollback, name, null, stack.Revision, to) with { Message = $"Rollback to revision {number}" };
         context.Tx.Put(deployment);
         context.RecordEvent(EventType.StackDeployed, $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}.", name);
@@ -67,7 +67,7 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor run)
             if (context.Tx.LastWorking(service) is not { } earlier)
                 return new StackChangeOutcome.Rejected($"Service '{service.FullName}' has no earlier working version to roll back to. To roll back the whole stack: gantry stack rollback {service.Stack} REVISION");
             var privileges = StackHostPrivilegeDetector.Of(context.Tx.State, service.Stack, service.Name, earlier.Container)
-                .Concat(StackHostPrivilegeDetector.OfEngineRequests(context.Tx.State, service.Name, earlier.Container));
+                .Concat(StackHostPrivilegeDetector.OfCreation(context.Tx.State, service.Name, earlier.Container));
             if (caller.RefuseReach(privileges) is { } forbidden)
                 return forbidden;
             context.Tx.RollBack(service, earlier, $"{context.Actor} requested the rollback.", context.Now, isRequested: true);

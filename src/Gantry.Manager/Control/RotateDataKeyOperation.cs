@@ -95,7 +95,7 @@ internal static class EncryptedObjectFinder
 {
     /// <param name="box">Null when there are no keys.</param>
     /// <exception cref="CryptographicException">It cannot decrypt the store.</exception>
-    public static void Check(Snapshot state, DataKeyCipher? box, KeyStore keys)
+    public static void Check(Snapshot state, DataKeyCipher? box, EncryptionKeyStore keys)
     {
         if (In(state).FirstOrDefault(o => box?.CanOpen(o.Sealed) is not true) is { Name: { } name })
             throw new CryptographicException($"The keys in {keys.Path} cannot decrypt {name}. Restore this directory from the same backup as the database.");

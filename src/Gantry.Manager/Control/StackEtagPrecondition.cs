@@ -100,7 +100,7 @@ internal sealed record RegistryLoginEtagPrecondition(ClusterRevision? Seen, bool
             return null;
         return now is { } changed
             ? $"The login for registry '{host}' has changed: it is at revision {changed}, but the request expects {seen}. Read the login again, then retry."
-            : $"The login for registry '{host}' no longer exists, but the request expects it at revision {seen}. List logins with 'gantry registry ls'.";
+            : $"The login for registry '{host}' was removed after you read it (revision {seen}), so nothing was changed. List logins with 'gantry registry ls'.";
     }
 }
 

@@ -1,7 +1,9 @@
+using System.Globalization;
 using Gantry.Manager.State;
 using Gantry.Model.Networks;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
+using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
 
@@ -17,13 +19,13 @@ internal static class StackHostPrivilegeDetector
     /// <returns>One for each field that asks for such access.</returns>
     public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
     [
-        .. stack.Services.SelectMany(s => OfContainer(s.Name, s.Container)),
-        .. stack.Services.SelectMany(s => OfEngineRequests(state, s.Name, s.Container)),
-        .. stack.Services.SelectMany(s => OfAnnotations(s.Name, s.Container)),
-        .. NeighboursOf(state, stack).SelectMany(s => OfTasks(state, s)),
-        .. OfNetworks(stack.Networks),
+        .. stack.Services.SelectMany(s => OfContainer(state, s.Name, s.Container)),
+        .. stack.Services.SelectMany(s => OfCreation(state, s.Name, s.Container)),
+
+        // A file that takes root away from a service and its sidecar must not be refused for what it replaces.
+        .. NeighboursOf(state, stack).SelectMany(s => OfTasks(state, s).Where(p => p.Rule != "user=root" || s.Stack != stack.Name || stack.Services.All(own => own.Name != s.Name))),
+        .. stack.Networks.SelectMany(n => OfNetwork(state, n)),
         .. stack.Networks.SelectMany(n => OfSubnets(state, stack.Name, n)),
-        .. stack.Networks.Where(n => n.External).SelectMany(n => OfExternalNetwork(state, n.Name)),
         .. OfVolumes(stack.Volumes),
         .. stack.Volumes.SelectMany(v => OfVolume(state, v.Name, v.External)),
     ];
@@ -35,26 +37,26 @@ internal static class StackHostPrivilegeDetector
         var seen = new HashSet<string>(StringComparer.Ordinal);
         for (var name = service; seen.Add(name);)
         {
-            found.AddRange(OfContainer(name, container));
-            found.AddRange(OfNetworks(container.Networks.Select(n => state.FindNetwork(n.Network)?.Spec).OfType<NetworkSpec>()));
-            found.AddRange(container.Networks.Where(n => state.FindNetwork(n.Network)?.Spec.External == true).SelectMany(n => OfExternalNetwork(state, n.Network)));
-            found.AddRange(container.Mounts.Where(m => m.Type is MountType.Volume).SelectMany(m => OfVolume(state, m.Source ?? "")));
+            found.AddRange(OfContainer(state, name, container));
+            found.AddRange(container.Networks.Select(n => state.FindNetwork(n.Network)?.Spec).OfType<NetworkSpec>().SelectMany(n => OfNetwork(state, n)));
+            found.AddRange(container.VolumeNames().SelectMany(v => OfVolume(state, v)));
             if (container.SidecarOf is { } host && state.FindService(stack, host) is { } beside)
                 (name, container) = (host, beside.Container);
         }
 
-        found.AddRange(state.ServicesOf(stack).Where(s => !s.IsRemoved && s.Container.Namespaces?.Pid == $"service:{service}").SelectMany(s => OfContainer(s.Name, s.Container)));
+        found.AddRange(state.ServicesOf(stack).Where(s => !s.IsRemoved && SeesProcessesOf(s, service)).SelectMany(s => OfContainer(state, s.Name, s.Container)));
         return found;
     }
 
     public static IEnumerable<Privilege> Of(Snapshot state, Service service) => Of(state, service.Stack, service.Name, service.Container);
 
     /// <summary>
-    /// Where the engine itself connects for a container: its registry, and what its log driver names. The container gains no access
-    /// by that, so a shell in it needs no rule.
+    /// What the engine and the runtime, root processes on the node, do to create a container: they connect to its registry and to what
+    /// its log driver names, and follow its annotations. The container gains no access by that, so a shell in it needs no rule.
     /// </summary>
-    public static IEnumerable<Privilege> OfEngineRequests(Snapshot state, string service, ContainerSpec container) =>
+    public static IEnumerable<Privilege> OfCreation(Snapshot state, string service, ContainerSpec container) =>
     [
+        .. container.Annotations.Keys.Select(key => Privilege.Of($"services.{service}.annotations: {key}", "annotations", key)),
         .. OfImage(state, $"services.{service}.image", container.Image),
         .. container.Logging is { Driver: not ("json-file" or "local" or "none" or "journald") } logging
             ? [OfDriver("logging", $"services.{service}.logging", logging.Driver, logging.Options)]
@@ -76,11 +78,18 @@ internal static class StackHostPrivilegeDetector
             : [Privilege.Of($"{field}: requests from the nodes to {host}, a registry that no service uses yet", "image.registry", host)];
     }
 
+    /// <summary>Root in a container is a privilege only where <see cref="ClusterSettings.RunAsNonRoot"/> says so.</summary>
+    /// <param name="user">As compose writes it, <c>USER[:GROUP]</c>. Only a number is known not to be root: the image decides what a name means.</param>
+    public static IEnumerable<Privilege> OfUser(Snapshot state, string field, string? user) =>
+        !state.Settings.RunAsNonRoot || (user?.Split(':')[0] is { } id && id.All(char.IsAsciiDigit) && int.TryParse(id, CultureInfo.InvariantCulture, out var number) && number > 0)
+            ? []
+            : [Privilege.Of($"{field}: may be root (this cluster requires a number other than 0)", "user", "root")];
+
     public static IEnumerable<Privilege> OfVolume(Snapshot state, string volume) => OfVolume(state, volume, state.FindVolume(volume)?.Spec.External == true);
 
     /// <summary>Whoever writes to a volume may decide what runs in the containers that mount it.</summary>
     public static IEnumerable<Privilege> OfVolumeUsers(Snapshot state, string volume) =>
-        state.Services.Where(s => !s.IsRemoved && VolumesOf(s.Container).Contains(volume)).SelectMany(s => OfTasks(state, s));
+        state.Services.Where(s => !s.IsRemoved && s.Container.MountsVolume(volume)).SelectMany(s => OfTasks(state, s));
 
     /// <summary>
     /// What workers may give the containers of a stack once this is deployed by somebody who may: what it asks for, and what those of
@@ -96,23 +105,37 @@ internal static class StackHostPrivilegeDetector
         return [.. stack.Services.SelectMany(s => HostPrivilegeDetector.Of(s.Container)).Select(p => p.Description).Union(known is null ? earlier : earlier.Intersect(known)).Order(StringComparer.Ordinal)];
     }
 
-    /// <returns>See <see cref="Stack.PlainVolumes"/>.</returns>
-    public static IReadOnlyList<string>? PlainVolumes(Snapshot state, StackSpec stack, AccessLevel deployer) => deployer >= AccessLevel.Operate ? null :
-    [
-        .. stack.Volumes.Where(v => !HostPrivilegeDetector.ReachesOut(v) && !OfVolume(state, v.Name, v.External).Any()).Select(v => v.Name),
+    /// <returns>The stack with the volumes and networks that workers must find plain, once somebody with this access has deployed it.</returns>
+    public static Stack WithPlain(Snapshot state, Stack stack, StackSpec spec, AccessLevel deployer)
+    {
+        if (deployer >= AccessLevel.Operate)
+            return stack with { PlainVolumes = null, PlainNetworks = null };
 
         // Services that have left the file run on.
-        .. (state.FindStack(stack.Name)?.PlainVolumes ?? []).Except(stack.Volumes.Select(v => v.Name)).Intersect(state.ServicesOf(stack.Name).SelectMany(s => VolumesOf(s.Container))),
-    ];
+        var running = state.ServicesOf(spec.Name).Select(s => s.Container).ToList();
+        return stack with
+        {
+            PlainVolumes =
+            [
+                .. spec.Volumes.Where(v => !HostPrivilegeDetector.ReachesOut(v) && !OfVolume(state, v.Name, v.External).Any()).Select(v => v.Name),
+                .. (stack.PlainVolumes ?? []).Except(spec.Volumes.Select(v => v.Name)).Intersect(running.SelectMany(c => c.VolumeNames())),
+            ],
+            PlainNetworks =
+            [
+                .. spec.Networks.Where(n => !OfNetwork(state, n).Any()).Select(n => n.Name),
+                .. (stack.PlainNetworks ?? []).Except(spec.Networks.Select(n => n.Name)).Intersect(running.SelectMany(c => c.Networks).Select(n => n.Network)),
+            ],
+        };
+    }
 
     // Services that run already and that those of the file reach into: as a sidecar, by shared processes, or by a volume.
     private static IEnumerable<Service> NeighboursOf(Snapshot state, StackSpec stack)
     {
         var names = stack.Services.Select(s => s.Name).ToHashSet();
         var hosts = stack.Services.Select(s => s.Container.SidecarOf).ToHashSet();
-        var volumes = stack.Services.SelectMany(s => VolumesOf(s.Container)).ToHashSet();
-        var own = state.ServicesOf(stack.Name).Where(s => hosts.Contains(s.Name) || (!names.Contains(s.Name) && names.Any(n => s.Container.Namespaces?.Pid == $"service:{n}")));
-        var mounting = volumes.Count == 0 ? [] : state.Services.Where(s => (s.Stack != stack.Name || !names.Contains(s.Name)) && VolumesOf(s.Container).Any(volumes.Contains));
+        var volumes = stack.Services.SelectMany(s => s.Container.VolumeNames()).ToHashSet();
+        var own = state.ServicesOf(stack.Name).Where(s => hosts.Contains(s.Name) || (!names.Contains(s.Name) && names.Any(n => SeesProcessesOf(s, n))));
+        var mounting = volumes.Count == 0 ? [] : state.Services.Where(s => (s.Stack != stack.Name || !names.Contains(s.Name)) && s.Container.VolumeNames().Any(volumes.Contains));
         return own.Concat(mounting).Where(s => !s.IsRemoved);
     }
 
@@ -121,11 +144,11 @@ internal static class StackHostPrivilegeDetector
         state.TasksOf(service.Id).Where(t => t.IsLive).Select(t => t.Revision).Distinct().Select(r => state.FindRevision(service.Id, r)?.Container).OfType<ContainerSpec>()
             .Append(service.Container).SelectMany(c => Of(state, service.Stack, service.Name, c));
 
-    private static IEnumerable<string> VolumesOf(ContainerSpec container) => container.Mounts.Where(m => m.Type is MountType.Volume).Select(m => m.Source).OfType<string>();
+    private static bool SeesProcessesOf(Service service, string other) => service.Container.Namespaces?.Pid == $"service:{other}";
 
-    // They are settings of the runtime, which is a root process on the node.
-    private static IEnumerable<Privilege> OfAnnotations(string service, ContainerSpec container) =>
-        container.Annotations.Keys.Select(key => Privilege.Of($"services.{service}.annotations: {key}", "annotations", key));
+    // Like a volume, a network that a node has is used as it is.
+    private static IEnumerable<Privilege> OfNetwork(Snapshot state, NetworkSpec network) =>
+        OfNetworks(state.Nodes.SelectMany(n => n.MadeNetworks ?? []).Where(n => n.Name == network.Name).Prepend(network)).Concat(network.External ? OfExternalNetwork(state, network.Name) : []).Distinct();
 
     // A node sends all its traffic for a network's subnet to the containers there.
     private static IEnumerable<Privilege> OfSubnets(Snapshot state, string stack, NetworkSpec network)
@@ -151,13 +174,24 @@ internal static class StackHostPrivilegeDetector
     }
 
     private static IEnumerable<Privilege> OfNetworks(IEnumerable<NetworkSpec> networks) =>
-        networks.Where(n => !n.IsBridge || n.Options.Count > 0).Select(n => OfDriver("networks", $"networks.{n.Name}", n.Driver, n.Options));
+        networks.Where(HostPrivilegeDetector.ReachesOut).Select(n => OfDriver("networks", $"networks.{n.Name}", n.Driver, n.Options));
 
     private static IEnumerable<Privilege> OfVolumes(IEnumerable<VolumeSpec> volumes) =>
         volumes.Where(HostPrivilegeDetector.ReachesOut).Select(v => OfDriver("volumes", $"volumes.{v.Name}", v.Driver, v.Options)).Distinct();
 
-    private static IEnumerable<Privilege> OfContainer(string service, ContainerSpec container) =>
-        HostPrivilegeDetector.Of(container).Select(p => p with { Description = $"services.{service}.{p.Description}" });
+    private static IEnumerable<Privilege> OfContainer(Snapshot state, string service, ContainerSpec container) =>
+        HostPrivilegeDetector.Of(container).Concat(state.Settings.RunAsNonRoot ? OfRoot(state, container) : []).Select(p => p with { Description = $"services.{service}.{p.Description}" });
+
+    // Without no-new-privileges, a set-user-ID program of the image makes any user root.
+    private static IEnumerable<Privilege> OfRoot(Snapshot state, ContainerSpec container) =>
+    [
+        .. OfUser(state, "user", container.User),
+        .. container.PostStart.Where(h => h.User is not null).SelectMany(h => OfUser(state, "post_start.user", h.User)),
+        .. container.PreStop.Where(h => h.User is not null).SelectMany(h => OfUser(state, "pre_stop.user", h.User)),
+        .. container.SecurityOpt.LastOrDefault(o => o.StartsWith("no-new-privileges", StringComparison.Ordinal)) is "no-new-privileges" or "no-new-privileges:true" or "no-new-privileges=true"
+            ? (Privilege[])[]
+            : [Privilege.Of("security_opt: may become root (this cluster requires no-new-privileges)", "user", "root")],
+    ];
 
     private static Privilege OfDriver(string section, string field, string driver, IReadOnlyDictionary<string, string> options)
     {

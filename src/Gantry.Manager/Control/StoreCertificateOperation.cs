@@ -15,10 +15,10 @@ namespace Gantry.Manager.Control;
 /// <summary>Stores a certificate that a user has, its key encrypted, or replaces it. Nodes show it at once.</summary>
 internal sealed partial class StoreCertificateOperation(StateStore store, DataKeyCipher box, TimeProvider time)
 {
-    public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(string name, StoreCertificateRequest request, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(string name, PutCertificateRequest request, Actor actor, bool dryRun, CancellationToken ct) =>
         store.UpdateAsync(tx => Apply(tx, name, request, actor), dryRun, ct);
 
-    private ObjectChangeOutcome<StoredIngressCertificate> Apply(Transaction tx, string name, StoreCertificateRequest request, Actor actor)
+    private ObjectChangeOutcome<StoredIngressCertificate> Apply(Transaction tx, string name, PutCertificateRequest request, Actor actor)
     {
         var now = time.GetUtcNow();
         if (!NamePattern().IsMatch(name) || name is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal or IngressTlsKeywords.Off or GeneratedIngressCertificateNames.Authority)

@@ -7,7 +7,7 @@ using Gantry.Model.Events;
 namespace Gantry.Manager.Control;
 
 /// <summary>Unlocks the secrets of a server that was started without their passphrase.</summary>
-internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher box, KeyStore keys, TimeProvider time)
+internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher box, EncryptionKeyStore keys, TimeProvider time)
 {
     /// <summary>Safe to repeat: does nothing when there is no passphrase.</summary>
     /// <param name="dryRun">Only checks the passphrase.</param>

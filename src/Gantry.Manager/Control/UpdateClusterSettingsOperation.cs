@@ -52,6 +52,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         Mesh = request.Mesh ?? settings.Mesh,
         ChosenNodeCertificateLife = request.NodeCertificateLife ?? settings.ChosenNodeCertificateLife,
         ImageRateMbits = request.ImageRateMbits ?? settings.ImageRateMbits,
+        RunAsNonRoot = request.RunAsNonRoot ?? settings.RunAsNonRoot,
     };
 
     private static string? Problem(Snapshot state, ClusterUpdateRequest request)
@@ -97,6 +98,8 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             yield return $"node certificate lifetime {after.NodeCertificateLife.TotalHours:0.##} h";
         if (before.ImageRateMbits != after.ImageRateMbits)
             yield return after.ImageRateMbits == 0 ? "no limit for image transfers" : $"image transfers at most {after.ImageRateMbits} Mbit/s";
+        if (before.RunAsNonRoot != after.RunAsNonRoot)
+            yield return $"run as non-root {(after.RunAsNonRoot ? "required" : "not required")}";
     }
 }
 

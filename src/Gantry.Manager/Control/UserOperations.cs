@@ -14,7 +14,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     /// <summary>Who used to be shown as the server's own callers in events.</summary>
     private static readonly string[] Reserved = ["local", "admin", "gantry"];
 
-    public async ValueTask<ObjectChangeOutcome<User>> StoreAsync(string name, StoreUserRequest request, Actor actor, bool dryRun, CancellationToken ct)
+    public async ValueTask<ObjectChangeOutcome<User>> StoreAsync(string name, PutUserRequest request, Actor actor, bool dryRun, CancellationToken ct)
     {
         if (request.Password is { Length: < PasswordHasher.ShortestPassword })
             return new ObjectChangeOutcome<User>.Rejected($"The password is too short: use at least {PasswordHasher.ShortestPassword} characters.");
@@ -22,7 +22,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         return await store.UpdateAsync(tx => Store(tx, name, request, hash, actor), dryRun, ct);
     }
 
-    private ObjectChangeOutcome<User> Store(Transaction tx, string name, StoreUserRequest request, string? hash, Actor actor)
+    private ObjectChangeOutcome<User> Store(Transaction tx, string name, PutUserRequest request, string? hash, Actor actor)
     {
         var (state, now) = (tx.State, time.GetUtcNow());
         if (state.FindUser(name) is not { } known)
@@ -59,7 +59,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             dryRun,
             ct);
 
-    public ValueTask<ObjectChangeOutcome<UserGroup>> StoreGroupAsync(string name, StoreUserGroupRequest request, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<ObjectChangeOutcome<UserGroup>> StoreGroupAsync(string name, PutUserGroupRequest request, Actor actor, bool dryRun, CancellationToken ct) =>
         store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
             tx =>
             {
@@ -98,7 +98,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             tx.Remove(credential);
     }
 
-    private static User Changed(User user, StoreUserRequest request, string? hash) => user with
+    private static User Changed(User user, PutUserRequest request, string? hash) => user with
     {
         Roles = request.Roles ?? user.Roles,
         Groups = request.Groups ?? user.Groups,
@@ -107,7 +107,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     };
 
     // A rule that was misspelt when it was removed would stay in force unnoticed.
-    private static string? RuleProblem(User user, StoreUserRequest request) => request.AllowRemove?.Except(user.AllowRules).ToList() is [var missing, ..]
+    private static string? RuleProblem(User user, PutUserRequest request) => request.AllowRemove?.Except(user.AllowRules).ToList() is [var missing, ..]
         ? $"User '{user.Name}' has no rule '{missing}'. Show their rules with 'gantry user inspect {user.Name}', and those of groups with 'gantry group ls'."
         : RuleProblem(request.AllowAdd);
 

@@ -44,6 +44,7 @@ internal sealed record NodeAssignments(
                     HostContainer = HostContainerOf(state, task),
                     GrantedAccess = state.FindStack(task.Stack)?.GrantedAccess,
                     PlainVolumes = state.FindStack(task.Stack)?.PlainVolumes,
+                    PlainNetworks = state.FindStack(task.Stack)?.PlainNetworks,
                 };
             }
         }

@@ -168,7 +168,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
 
     private static Node WithUsage(Node node, NodeResourceUsage usage)
     {
-        var isDiskFull = DiskPressureDetector.IsFull(node.IsDiskFull, usage.DiskUsedBytes, node.Facts.DiskBytes);
+        var isDiskFull = NodeDiskPressureDetector.IsFull(node.IsDiskFull, usage.DiskUsedBytes, node.Facts.DiskBytes);
         var isMore = isDiskFull && Math.Abs(usage.DiskUsedBytes - node.Usage.DiskUsedBytes) >= NotableDiskShare * node.Facts.DiskBytes;
         return isDiskFull != node.IsDiskFull || isMore || IsNotable(node, usage) ? node with { IsDiskFull = isDiskFull, Usage = usage } : node;
     }

@@ -117,14 +117,15 @@ internal sealed class ServiceTaskAddresses
             return before;
 
         var networks = new Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>>();
-        foreach (var task in ServiceTask.Serving(state.TasksOf(service), serving))
+        var servingTasks = ServiceTask.Serving(state.TasksOf(service), serving).ToList();
+        foreach (var task in servingTasks)
         {
             if (task.NodeId is { } node && heard.TryGetValue(node, out var name))
                 Add(networks, task, name);
         }
 
         if (state.Find(service)?.FileSpec.Container.Hostname is not null)
-            AddHostnames(networks, state, service, heard);
+            AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], heard);
         return new ServiceTaskAddresses(tasks, serving, heard, networks.ToDictionary(n => n.Key, n => n.Value.Unless(before?._networks.GetValueOrDefault(n.Key))));
     }
 
@@ -145,9 +146,8 @@ internal sealed class ServiceTaskAddresses
     }
 
     // As with the engine on one machine, also before they are ready: members of a cluster must find each other to become so.
-    private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, string> heard)
+    private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, HashSet<TaskId> serving, IReadOnlyDictionary<NodeId, string> heard)
     {
-        var serving = ServiceTask.Serving(state.TasksOf(service), state.Find(service)?.ServingRevision).Select(t => t.Id).ToHashSet();
         var named =
             from task in state.TasksOf(service)
             where task is { IsLive: true, State: TaskState.Running, NodeId: { } node } && heard.ContainsKey(node)

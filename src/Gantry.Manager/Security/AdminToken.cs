@@ -10,10 +10,10 @@ internal sealed class AdminToken
     private const int TokenBytes = 32;
     private const string Prefix = "gantry_";
 
-    private readonly KeyStore _keys;
+    private readonly EncryptionKeyStore _keys;
     private readonly byte[] _hash;
 
-    private AdminToken(KeyStore keys, byte[] hash, string? justMade)
+    private AdminToken(EncryptionKeyStore keys, byte[] hash, string? justMade)
     {
         _keys = keys;
         _hash = hash;
@@ -24,7 +24,7 @@ internal sealed class AdminToken
     public string? JustMade { get; }
 
     /// <summary>Loads the stored token, or creates a new one.</summary>
-    public static AdminToken Open(KeyStore keys)
+    public static AdminToken Open(EncryptionKeyStore keys)
     {
         if (keys.Read(HashFile) is { } known)
             return new AdminToken(keys, Convert.FromHexString(known.Trim()), null);

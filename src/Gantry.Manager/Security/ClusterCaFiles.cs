@@ -8,7 +8,7 @@ namespace Gantry.Manager.Security;
 /// The CA files in the key folder. A rotation is committed by writing one file atomically, and complete when that file
 /// is deleted: a server killed in between continues at its next start.
 /// </summary>
-internal sealed class ClusterCaFiles(KeyStore keys)
+internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
 {
     private const string CertificateFile = "ca.pem";
     private const string KeyFile = "ca.key";

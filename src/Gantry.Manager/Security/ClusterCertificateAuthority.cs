@@ -35,7 +35,7 @@ internal sealed class ClusterCertificateAuthority
 
     public DateTimeOffset ValidUntil => new(Keys.Issuing.NotAfter);
 
-    public static ClusterCertificateAuthority Open(KeyStore keys, DateTimeOffset now)
+    public static ClusterCertificateAuthority Open(EncryptionKeyStore keys, DateTimeOffset now)
     {
         var files = new ClusterCaFiles(keys);
         if (files.Read() is { } known)

@@ -36,7 +36,7 @@ internal sealed class NodeResourceUsageCache
 /// Decides when the disk of a node's engine is too full for another image. Tasks that run there stay, and tasks that
 /// ran there may return. Pure.
 /// </summary>
-internal static class DiskPressureDetector
+internal static class NodeDiskPressureDetector
 {
     // ext4 reserves the last twentieth for root: from there on most containers cannot write. A worker removes unused
     // images from 85 % on, so a disk this full is full of something else.

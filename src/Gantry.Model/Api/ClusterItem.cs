@@ -27,6 +27,9 @@ public sealed record ClusterItem(
 
     /// <inheritdoc cref="ClusterSettings.ImageRateMbits"/>
     public int ImageRateMbits { get; init; }
+
+    /// <inheritdoc cref="ClusterSettings.RunAsNonRoot"/>
+    public bool RunAsNonRoot { get; init; }
 }
 
 /// <summary>Body of <c>POST /v1/cluster/update</c>. Null leaves a setting unchanged.</summary>
@@ -40,6 +43,7 @@ public sealed record ClusterItem(
 /// <param name="Mesh">How packets between containers on different nodes travel.</param>
 /// <param name="NodeCertificateLife">Applies to newly issued certificates, 1 hour to 825 days.</param>
 /// <param name="ImageRateMbits">The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.</param>
+/// <param name="RunAsNonRoot">Whether root in a container needs the role operator or an allow rule.</param>
 public sealed record ClusterUpdateRequest(
     SchedulingStrategy? Strategy = null,
     string? AddressPool = null,
@@ -50,7 +54,8 @@ public sealed record ClusterUpdateRequest(
     RebalanceMode? Rebalance = null,
     TimeSpan? NodeCertificateLife = null,
     NodeTrafficEncryptionMode? Mesh = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? ImageRateMbits = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? ImageRateMbits = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? RunAsNonRoot = null);
 
 /// <summary>A node's part of the address pool. Each network used by its tasks takes one subnet of it.</summary>
 /// <param name="Range">CIDR; null when the pool has no part for this node.</param>

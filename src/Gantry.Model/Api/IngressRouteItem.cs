@@ -9,7 +9,11 @@ namespace Gantry.Model.Api;
 /// <param name="IsPaused">Requests wait.</param>
 /// <param name="Options">As in the file.</param>
 /// <param name="Backends">Addresses and ports of the tasks that are ready.</param>
-public sealed record IngressRouteItem(string Route, string Service, bool IsPaused, IngressRoute Options, IReadOnlyList<string> Backends);
+public sealed record IngressRouteItem(string Route, string Service, bool IsPaused, IngressRoute Options, IReadOnlyList<string> Backends)
+{
+    /// <summary>The stack of the service; null from an older server.</summary>
+    public string? Stack { get; init; }
+}
 
 /// <summary>A certificate for requests from outside, without its private key.</summary>
 /// <param name="Version">Counts renewals from 1; 0: there is none yet.</param>
@@ -33,4 +37,4 @@ public sealed record IngressCertificateItem(
 /// <summary>Body of <c>PUT /v1/certificates/{name}</c>.</summary>
 /// <param name="Chain">The certificate first, then those between it and the root, PEM.</param>
 /// <param name="Key">The private key, unencrypted, PEM.</param>
-public sealed record StoreCertificateRequest(string Chain, string Key);
+public sealed record PutCertificateRequest(string Chain, string Key);

@@ -71,4 +71,4 @@ public sealed record UnlockSecretsRequest(string Passphrase, bool Remove = false
 public sealed record SecretsLockStatus(bool Locked, bool HasPassphrase);
 
 /// <param name="Value">As base64.</param>
-public sealed record StoreSecretRequest(byte[] Value);
+public sealed record PutSecretRequest(byte[] Value);

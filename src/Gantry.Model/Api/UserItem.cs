@@ -15,7 +15,7 @@ public sealed record UserItem(string Name, IReadOnlyList<RoleGrant> Roles, IRead
 /// <param name="Password">At least 10 characters.</param>
 /// <param name="AllowAdd">Allow rules to add, such as <c>cap_add=NET_ADMIN</c>.</param>
 /// <param name="AllowRemove">Allow rules to remove; the user must have them.</param>
-public sealed record StoreUserRequest(
+public sealed record PutUserRequest(
     IReadOnlyList<RoleGrant>? Roles = null, IReadOnlyList<string>? Groups = null, string? Password = null, IReadOnlyList<string>? AllowAdd = null, IReadOnlyList<string>? AllowRemove = null);
 
 public sealed record UserGroupItem(string Name, IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string> Users, DateTimeOffset CreatedAt)
@@ -26,7 +26,7 @@ public sealed record UserGroupItem(string Name, IReadOnlyList<RoleGrant> Roles, 
 
 /// <summary>Body of <c>PUT /v1/groups/{group}</c>.</summary>
 /// <param name="AllowRules">Replace those that the group has. Null: none.</param>
-public sealed record StoreUserGroupRequest(IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string>? AllowRules = null);
+public sealed record PutUserGroupRequest(IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string>? AllowRules = null);
 
 /// <summary>A session, token or access key, without its secret.</summary>
 /// <param name="Roles">Empty: everything that the user may do.</param>
@@ -53,7 +53,11 @@ public sealed record NewCredential(CredentialItem Credential, string Text);
 /// <param name="Code">For the very first user, who becomes an administrator: as <c>gantry ui</c> prints it.</param>
 /// <param name="Browser">Whether to answer with a cookie instead of a token.</param>
 /// <param name="Name">What the token is for, for example the machine's name.</param>
-public sealed record LoginRequest(string User, string Password, string? Code = null, bool Browser = false, string? Name = null);
+public sealed record LoginRequest(string User, string Password, string? Code = null, bool Browser = false, string? Name = null)
+{
+    /// <summary>A header of status 401 while the cluster has no user: logging in needs <see cref="Code"/>.</summary>
+    public const string FirstUserHeader = "Gantry-First-User";
+}
 
 /// <summary>Body of <c>POST /v1/me/password</c>.</summary>
 /// <param name="New">At least 10 characters.</param>

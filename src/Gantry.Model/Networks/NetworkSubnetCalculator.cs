@@ -36,6 +36,11 @@ public static class NetworkSubnetCalculator
 
     public static bool Overlaps(this IPNetwork one, IPNetwork other) => one.Contains(other.BaseAddress) || other.Contains(one.BaseAddress);
 
+    /// <summary>Whether a connection to this address goes to the machine itself, as it does for 0.0.0.0 and ::.</summary>
+    public static bool IsLoopback(IPAddress address) => address.IsIPv4MappedToIPv6
+        ? IsLoopback(address.MapToIPv4())
+        : IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
     public static bool IsIpv6(this IPAddress address) => address.AddressFamily == AddressFamily.InterNetworkV6;
 
     /// <param name="text">An address, or a range in CIDR notation.</param>

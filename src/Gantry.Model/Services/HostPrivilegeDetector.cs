@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Model.Networks;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Model.Services;
@@ -25,6 +26,9 @@ public static class HostPrivilegeDetector
     /// a machine that the node can reach: a bind, an overlay, NFS. Other drivers are programs on the node.
     /// </summary>
     public static bool ReachesOut(VolumeSpec volume) => volume.Driver != "local" || (volume.Options.Count > 0 && !IsTmpfs(volume.Options));
+
+    /// <summary>Whether a network is more than a bridge that Gantry sets up: other drivers and options attach it to the node's own interfaces.</summary>
+    public static bool ReachesOut(NetworkSpec network) => !network.IsBridge || network.Options.Count > 0;
 
     /// <returns>One for each field that asks for such access.</returns>
     public static IEnumerable<Privilege> Of(ContainerSpec container) =>
@@ -91,8 +95,8 @@ public sealed record Privilege(string Description, string Rule)
     private static readonly string[] RuleFields =
     [
         "annotations", "cap_add", "cgroup", "cgroup_parent", "device_cgroup_rules", "devices", "devices.driver", "external.configs", "external.networks", "external.secrets", "external.volumes",
-        "image.registry", "ipc", "logging.driver", "network_mode", "networks.driver", "networks.subnet", "pid", "post_start.privileged", "pre_stop.privileged", "privileged", "runtime", "secrets.driver", "security_opt", "sysctls",
-        "userns_mode", "uts", "volumes", "volumes.driver",
+        "image.name", "image.registry", "ipc", "logging.driver", "network_mode", "networks.driver", "networks.subnet", "pid", "post_start.privileged", "pre_stop.privileged", "privileged", "runtime", "secrets.driver", "security_opt", "sysctls",
+        "user", "userns_mode", "uts", "volumes", "volumes.driver",
     ];
 
     public static Privilege Of(string field, string value) => Of($"{field}: {value}", field, value);

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Model.Networks;
 
 namespace Gantry.Model.Services;
 
@@ -23,13 +24,8 @@ public static class ImageReferenceParser
 
     /// <summary>Whether the registry is given as the machine itself, in any of the ways to write that.</summary>
     public static bool IsOnLoopbackHost(string image) => AddressOf(image) is { } address
-        ? IsLoopback(address)
+        ? NetworkSubnetCalculator.IsLoopback(address)
         : $".{HostOf(image).Split(':')[0].TrimEnd('.')}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
-
-    /// <summary>Whether a connection to this address goes to the machine itself, as it does for 0.0.0.0 and ::.</summary>
-    public static bool IsLoopback(IPAddress address) => address.IsIPv4MappedToIPv6
-        ? IsLoopback(address.MapToIPv4())
-        : IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     /// <returns>The registry's IP address; null if it is given by a name.</returns>
     public static IPAddress? AddressOf(string image)

@@ -34,6 +34,9 @@ public sealed record ClusterSettings(
     /// <summary>The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.</summary>
     public int ImageRateMbits { get; init; }
 
+    /// <summary>Whether root in a container needs the role operator or the allow rule <c>user=root</c>.</summary>
+    public bool RunAsNonRoot { get; init; }
+
     /// <summary>Null when no CA rotation is in progress.</summary>
     public CaRotation? CaRotation { get; init; }
 

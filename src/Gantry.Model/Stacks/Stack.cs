@@ -36,6 +36,9 @@ public sealed record Stack(
     /// </summary>
     public IReadOnlyList<string>? PlainVolumes { get; init; }
 
+    /// <summary>Like <see cref="PlainVolumes"/>: networks that a node joins only while they are Gantry's bridges without options.</summary>
+    public IReadOnlyList<string>? PlainNetworks { get; init; }
+
     /// <summary>Stopped by <c>stack stop</c>; a deploy starts it again.</summary>
     public bool IsStopped { get; init; }
 

@@ -82,6 +82,9 @@ public sealed record AssignedTask(
     /// <inheritdoc cref="Stacks.Stack.PlainVolumes"/>
     public IReadOnlyList<string>? PlainVolumes { get; init; }
 
+    /// <inheritdoc cref="Stacks.Stack.PlainNetworks"/>
+    public IReadOnlyList<string>? PlainNetworks { get; init; }
+
     /// <summary>12 letters of the id: enough to be unique on a node, and short enough to read.</summary>
     private const int IdLettersInNames = 12;
 

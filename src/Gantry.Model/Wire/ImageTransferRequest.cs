@@ -28,6 +28,9 @@ public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Lay
     /// <summary>Why there is no image to send; null when there is one.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>The names that it has on the sending node, as the engine lists them.</summary>
+    public IReadOnlyList<string> Tags { get; init => field = value ?? []; } = [];
+
     /// <summary>The node that sends it; set by the manager.</summary>
     public NodeId? From { get; init; }
 
@@ -50,6 +53,9 @@ public sealed record ImageTransferResult(string Id, string? Problem = null)
 {
     /// <summary>The node's name; set by the manager.</summary>
     public string? Node { get; init; }
+
+    /// <summary>Why the image did not get the name that was asked for; set by the manager.</summary>
+    public string? Warning { get; init; }
 }
 
 /// <summary>Sends single messages on a stream, one line of JSON each, before or after raw data.</summary>

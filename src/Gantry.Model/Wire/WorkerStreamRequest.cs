@@ -25,6 +25,9 @@ public sealed record WorkerStreamRequest(string Id, WorkerStreamType Kind, TaskI
     /// <summary>Pauses the containers that use the volume while it is read.</summary>
     public bool IsPaused { get; init; }
 
+    /// <summary>Refuses a volume that Gantry did not create or that has driver options; see <see cref="Stack.PlainVolumes"/>.</summary>
+    public bool MustBePlain { get; init; }
+
     /// <summary>Also measures the volumes, which takes long.</summary>
     public bool IsMeasured { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Nodes;
@@ -22,6 +23,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _ending = new();
+    private readonly Dictionary<object, string> _refusals = [];
     private bool _isAnnounced;
     private bool _hasShown;
     private TimeSpan _pause = Burst;
@@ -66,12 +68,18 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     public bool HasOverview => Services.IsLoaded;
 
     /// <summary>Nodes and deployments are known too, as far as the user may see them: only then can a page say that all is well.</summary>
-    public bool KnowsAllProblems => HasOverview && Deployments.IsLoaded && (Nodes.IsLoaded || Me is { Role: null });
+    public bool KnowsAllProblems => HasOverview && Deployments.IsLoaded && (Nodes.IsLoaded || !MaySeeNodes);
 
     public bool IsLoaded => HasOverview && Stacks.IsLoaded && Tasks.IsLoaded;
 
     /// <summary>False while the server does not answer: what the pages show may be old. A short interruption is not worth a word.</summary>
     public bool IsConnected => _open > 0 || time.GetElapsedTime(_lastOpen) < ShortInterruption;
+
+    /// <summary>Why the server refuses a list that is shown, which would otherwise look empty; null if it refuses none.</summary>
+    public string? Refusal => _refusals.Values.FirstOrDefault();
+
+    /// <summary>False for users who have roles only in single stacks.</summary>
+    public bool MaySeeNodes => Me is not { Role: null };
 
     /// <summary>Nobody is logged in, or not any more.</summary>
     public bool NeedsLogin { get; private set; }
@@ -137,6 +145,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
                         await ReconnectedAsync();
                     }
 
+                    _refusals.Remove(list);
                     list.Apply(change);
                     _ = AnnounceAsync();
                 }
@@ -149,7 +158,11 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             }
             catch (ApiException refused) when (!refused.IsUnanswered)
             {
-                list.Refuse(refused.Message);
+                list.Refuse();
+
+                // The page of what was removed says so itself.
+                if (refused.Status != HttpStatusCode.NotFound)
+                    _refusals[list] = refused.Message;
             }
             catch (Exception)
             {
@@ -162,6 +175,9 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             _ = AnnounceAsync();
             await Task.Delay(RetryAfter, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        if (_refusals.Remove(list))
+            _ = AnnounceAsync();
     }
 
     /// <summary>Where nothing happens, "just now" would stand for ever.</summary>

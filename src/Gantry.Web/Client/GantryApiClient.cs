@@ -14,6 +14,9 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
 {
     private const int LogChunk = 64 << 10;
 
+    /// <summary>The server has said that it has no user yet.</summary>
+    public bool NeedsFirstUser { get; private set; }
+
     /// <exception cref="ApiException">The server refused; the message is for people.</exception>
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct = default)
     {
@@ -114,6 +117,7 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
             time.Synchronize(date, sent);
         if (answer.IsSuccessStatusCode)
             return answer;
+        NeedsFirstUser |= answer.Headers.Contains(LoginRequest.FirstUserHeader);
         using (answer)
         {
             var problem = answer.Content.Headers.ContentType?.MediaType?.Contains("json", StringComparison.Ordinal) == true

@@ -12,9 +12,6 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
 
     public bool IsLoaded { get; private set; }
 
-    /// <summary>Why the server refuses the list, for people; null if it does not.</summary>
-    public string? Problem { get; private set; }
-
     public IReadOnlyCollection<T> Items => _items.Values;
 
     public T? Find(string id) => _items.GetValueOrDefault(id);
@@ -24,7 +21,6 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
 
     public void Apply(ListUpdate<T> change)
     {
-        Problem = null;
         if (change.List is { } all)
         {
             _items.Clear();
@@ -44,7 +40,8 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
         }
     }
 
-    public void Refuse(string problem) => (IsLoaded, Problem) = (true, problem);
+    /// <summary>The server refuses the list: nobody waits for it any more.</summary>
+    public void Refuse() => IsLoaded = true;
 
     private void KeepNewest(Func<T, DateTimeOffset> timeOf)
     {

@@ -12,9 +12,9 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     private Snackbar? _done;
 
     /// <param name="done">What happened, in a few words.</param>
-    /// <param name="command">Null: no command does the same.</param>
+    /// <param name="command">What does the same.</param>
     /// <returns>Whether the server accepted it; if not, the user was told why.</returns>
-    public async Task<bool> RunAsync(string done, string? command, Func<Task> change)
+    public async Task<bool> RunAsync(string done, string command, Func<Task> change)
     {
         try
         {

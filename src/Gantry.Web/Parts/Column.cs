@@ -1,3 +1,8 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Components;
 
 namespace Gantry.Web.Parts;
@@ -35,4 +40,19 @@ public sealed class Column<T> : ComponentBase
     private DataTable<T> Table { get; set; } = null!;
 
     protected override void OnInitialized() => Table.Add(this);
+}
+
+/// <summary>How a table shows all that the API says of one of its items.</summary>
+/// <param name="Command">What prints the same.</param>
+public sealed record ItemInspection<T>(JsonTypeInfo<T> Type, Func<T, string> Command)
+{
+    public string JsonOf(T item)
+    {
+        var json = new ArrayBufferWriter<byte>();
+
+        // It is shown as text, never as markup.
+        using (var writer = new Utf8JsonWriter(json, new JsonWriterOptions { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+            JsonSerializer.Serialize(writer, item, Type);
+        return Encoding.UTF8.GetString(json.WrittenSpan);
+    }
 }

@@ -52,7 +52,7 @@ internal static class DnsAnswerPolicy
     }
 
     // The query has waited for its client to be listed. Without a reply the client asks again.
-    private static DnsDecision OfOutsideName(OutsideAccess access) => access == OutsideAccess.Allowed ? Forward : access == OutsideAccess.Denied ? Refused : Drop;
+    private static DnsDecision OfOutsideName(ExternalLookupPolicy access) => access == ExternalLookupPolicy.Allowed ? Forward : access == ExternalLookupPolicy.Denied ? Refused : Drop;
 
     private static DnsDecision OfName(in DnsQuery query, ClientVisibleNames view, IReadOnlyList<NameTarget> targets) => query.Type switch
     {

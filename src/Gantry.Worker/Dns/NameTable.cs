@@ -20,7 +20,7 @@ internal sealed class NameTable
         var names = networks.ToDictionary(n => n.Id, n => new NetworkNameIndex(n));
         foreach (var network in networks)
         {
-            var view = ClientVisibleNames.Of([names[network.Id]], [], network.Stack, network.IsInternal ? OutsideAccess.Unknown : OutsideAccess.Allowed);
+            var view = ClientVisibleNames.Of([names[network.Id]], [], network.Stack, network.IsInternal ? ExternalLookupPolicy.Unknown : ExternalLookupPolicy.Allowed);
             _subnets.Add((network.Subnet, view));
             if (network.Ipv6 is { } ipv6)
                 _subnets.Add((ipv6.Subnet, view));
@@ -29,7 +29,7 @@ internal sealed class NameTable
         var closed = networks.Where(n => n.IsInternal).Select(n => n.Id).ToHashSet();
         foreach (var client in clients)
         {
-            var outside = client.Servers.Count == 0 && client.Networks.Count > 0 && client.Networks.All(closed.Contains) ? OutsideAccess.Denied : OutsideAccess.Allowed;
+            var outside = client.Servers.Count == 0 && client.Networks.Count > 0 && client.Networks.All(closed.Contains) ? ExternalLookupPolicy.Denied : ExternalLookupPolicy.Allowed;
             var view = ClientVisibleNames.Of([.. client.Networks.Where(names.ContainsKey).Select(id => names[id])], client.Servers, client.Stack, outside, OwnNames(client, networks));
             foreach (var address in client.Addresses)
                 _clients[address] = view;
@@ -125,7 +125,7 @@ internal sealed record DnsNetwork(string Id, IPNetwork Subnet, IReadOnlyList<Dns
 }
 
 /// <summary>Whether a client's questions about other names may leave the node. Questions can carry data out, too.</summary>
-internal enum OutsideAccess
+internal enum ExternalLookupPolicy
 {
     Allowed,
 
@@ -277,11 +277,11 @@ internal sealed class ClientVisibleNames
     /// <summary>DNS servers for names that we do not know. Empty uses the node's.</summary>
     public IReadOnlyList<IPEndPoint> Servers { get; }
 
-    public OutsideAccess Outside { get; private init; }
+    public ExternalLookupPolicy Outside { get; private init; }
 
     /// <summary>The names that a container of a stack on these networks sees.</summary>
     /// <param name="own">Names that lead to the container itself if they lead to nothing else.</param>
-    public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, OutsideAccess outside, Dictionary<string, NameTarget[]>? own = null) =>
+    public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, ExternalLookupPolicy outside, Dictionary<string, NameTarget[]>? own = null) =>
         new(networks, servers, stack, onlyFullNames: false, own)
         {
             Outside = outside,
@@ -297,7 +297,7 @@ internal sealed class ClientVisibleNames
     /// <returns>Null if this client may not see the name; empty if the service has no replica in service.</returns>
     /// <remarks>
     /// While a service of the client's own stack has no replica, its clients must not reach one of another stack that has the
-    /// same name: it may be somebody else's database.
+    /// same name: it may be somebody else's database. Nor does another stack's alias take the full name of a service.
     /// </remarks>
     public IReadOnlyList<NameTarget>? Find(string name)
     {
@@ -308,12 +308,7 @@ internal sealed class ClientVisibleNames
                 found = FirstWithAddress(found, network.FindIn(_stack, name));
         }
 
-        if (found is null)
-        {
-            foreach (var network in _networks)
-                found = FirstWithAddress(found, network.Find(name, _onlyFullNames));
-        }
-
+        found ??= FindOnAny(name, onlyFullNames: true) ?? (_onlyFullNames ? null : FindOnAny(name, onlyFullNames: false));
         return FirstWithAddress(found, _own?.GetValueOrDefault(name));
     }
 
@@ -321,6 +316,14 @@ internal sealed class ClientVisibleNames
     /// <returns>The IPv6 addresses of the same services.</returns>
     public IReadOnlyList<NameTarget> FindIpv6(string name, IReadOnlyList<NameTarget> targets) =>
         _ipv6?.Find(name) is { } found ? [.. found.Where(f => targets.Any(t => t.Service.Name == f.Service.Name && t.Service.Stack == f.Service.Stack))] : [];
+
+    private IReadOnlyList<NameTarget>? FindOnAny(string name, bool onlyFullNames)
+    {
+        IReadOnlyList<NameTarget>? found = null;
+        foreach (var network in _networks)
+            found = FirstWithAddress(found, network.Find(name, onlyFullNames));
+        return found;
+    }
 
     // Only the first network with an address answers: mixing networks would return the same replica twice.
     private static IReadOnlyList<NameTarget>? FirstWithAddress(IReadOnlyList<NameTarget>? found, IReadOnlyList<NameTarget>? next) =>

@@ -1,7 +1,13 @@
+using System.Buffers.Binary;
+using System.Formats.Tar;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Worker.Docker.Wire;
 
@@ -57,8 +63,9 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
         var call = new EngineCallDescription("load an image");
 
         // It responds only after it has read the whole archive, however long that takes: the archive has its own timeout.
+        using var content = new UnnamedImageArchive(archive, call);
         await using var stream = await http.OpenAsync(
-            call, HttpMethod.Post, EngineApiPath.Of("images", "load").With("quiet", true), EngineRequestBody.FromTar(archive), Timeout.InfiniteTimeSpan, http.Deadlines.PullSilence, ct);
+            call, HttpMethod.Post, EngineApiPath.Of("images", "load").With("quiet", true), new EngineRequestBody(content), Timeout.InfiniteTimeSpan, http.Deadlines.PullSilence, ct);
         string? loaded = null;
         await foreach (var line in ReadAsync(stream, call, ct))
             loaded = LoadedImage().Match(line.Text ?? "") is { Success: true } match ? match.Groups[1].Value : loaded;
@@ -100,6 +107,95 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
 }
 
 /// <summary>
+/// An image archive without the names in it, which the engine would take from the images that have them. Only the files that make up an
+/// image are passed on, under headers of our own, so the engine cannot read the archive differently than we did.
+/// </summary>
+/// <remarks>source: moby image/tarexport/load.go; containerd core/images/archive/importer.go</remarks>
+internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDescription call) : HttpContent
+{
+    private const int BlockBytes = 512;
+    private const int LongestIndex = 1 << 20;
+
+    private static readonly string[] KeptMembers = ["Config", "Layers", "schemaVersion", "manifests", "mediaType", "digest", "size", "platform", "annotations"];
+    private static readonly string[] NameAnnotations = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
+
+    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+    protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var reader = new TarReader(archive, leaveOpen: true);
+            while (await reader.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
+                await CopyAsync(entry, stream, cancellationToken);
+        }
+        catch (Exception invalid) when (invalid is InvalidDataException or EndOfStreamException or FormatException or OverflowException or JsonException or InvalidOperationException or ArgumentException or NotSupportedException)
+        {
+            throw EngineException.Refused(null, call, $"it is not an archive as 'docker save' writes them: {invalid.Message}");
+        }
+
+        await archive.CopyToAsync(Stream.Null, cancellationToken);
+        await stream.WriteAsync(new byte[2 * BlockBytes], cancellationToken);
+    }
+
+    protected override bool TryComputeLength(out long length)
+    {
+        length = 0;
+        return false;
+    }
+
+    private static async Task CopyAsync(TarEntry entry, Stream to, CancellationToken ct)
+    {
+        // Engines before 25 write a layer that an image has twice as a link.
+        if (entry.EntryType is TarEntryType.SymbolicLink && ContentPath().IsMatch(entry.Name) && entry.LinkName.StartsWith("../", StringComparison.Ordinal) && ContentPath().IsMatch(entry.LinkName[3..]))
+            await to.WriteAsync(Header(entry, 0), ct);
+        if (entry.EntryType is not (TarEntryType.RegularFile or TarEntryType.V7RegularFile) || entry.DataStream is not { } content)
+            return;
+        if (entry.Name is "manifest.json" or "index.json" && entry.Length <= LongestIndex)
+            content = new MemoryStream(Encoding.UTF8.GetBytes(WithoutNames(await JsonNode.ParseAsync(content, cancellationToken: ct)).ToJsonString()));
+        else if (!ContentPath().IsMatch(entry.Name))
+            return;
+        await to.WriteAsync(Header(entry, content.Length), ct);
+        await content.CopyToAsync(to, ct);
+        await to.WriteAsync(new byte[-content.Length & (BlockBytes - 1)], ct);
+    }
+
+    // manifest.json is a list of images, index.json has one in `manifests`.
+    private static JsonNode WithoutNames(JsonNode? index)
+    {
+        var images = index as JsonArray ?? index?["manifests"]?.AsArray() ?? throw new InvalidDataException("Its index lists no images.");
+        foreach (var members in images.Append(index).OfType<JsonObject>())
+        {
+            foreach (var other in members.Select(m => m.Key).Except(KeptMembers).ToList())
+                members.Remove(other);
+            foreach (var name in NameAnnotations)
+                members["annotations"]?.AsObject().Remove(name);
+        }
+
+        return images.Root;
+    }
+
+    // A ustar header with the size as GNU tar writes large ones. TarWriter cannot pass on a file from one stream to another unless it can seek.
+    private static byte[] Header(TarEntry entry, long size)
+    {
+        var header = new byte[BlockBytes];
+        Encoding.ASCII.GetBytes(entry.Name, header);
+        "0000644"u8.CopyTo(header.AsSpan(100));
+        header[124] = 0x80;
+        BinaryPrimitives.WriteInt64BigEndian(header.AsSpan(128), size);
+        "        "u8.CopyTo(header.AsSpan(148));
+        header[156] = (byte)(entry.EntryType is TarEntryType.SymbolicLink ? '2' : '0');
+        Encoding.ASCII.GetBytes(entry.EntryType is TarEntryType.SymbolicLink ? entry.LinkName : "", header.AsSpan(157));
+        "ustar  "u8.CopyTo(header.AsSpan(257));
+        Encoding.ASCII.GetBytes($"{Convert.ToString(header.Sum(b => b), 8).PadLeft(6, '0')}\0", header.AsSpan(148));
+        return header;
+    }
+
+    [GeneratedRegex(@"\A(oci-layout|blobs/sha256/[0-9a-f]{64}|[0-9a-f]{64}(\.json|/layer\.tar))\z")]
+    private static partial Regex ContentPath();
+}
+
+/// <summary>
 /// Keeps an image's name from making the engine send requests where its author cannot: to a link-local address, where the machine's
 /// provider may hand out credentials, or to the node's loopback under a name that does not say so. The manager decides who may use
 /// a name that does.
@@ -121,7 +217,7 @@ internal static class RegistryAddressCheck
         var addresses = ImageReferenceParser.AddressOf(image) is { } given ? [given] : await ResolveAsync(name, ct);
         if (addresses.Exists(a => a.IsIPv6LinkLocal || a.GetAddressBytes() is [169, 254, _, _]))
             throw EngineException.Refused(null, call, $"{registry} is at a link-local address, and Gantry does not use those as registries");
-        if (addresses.Exists(ImageReferenceParser.IsLoopback) && !await HasOwnHostsEntryAsync(name, ct))
+        if (addresses.Exists(NetworkSubnetCalculator.IsLoopback) && !await HasOwnHostsEntryAsync(name, ct))
             throw EngineException.Refused(null, call, $"{name} resolves to this node's loopback address. If the registry is there, name it localhost in the image, or give {name} a line of its own in {HostsFile}");
     }
 

@@ -149,8 +149,8 @@ internal interface IEngineImageApi
     /// <summary>Returns the image with all its layers as a tar archive, like <c>docker save</c>.</summary>
     Task<Stream> SaveAsync(string image, CancellationToken ct);
 
-    /// <summary>Creates an image from an archive of <see cref="SaveAsync"/>, which it reads to the end.</summary>
-    /// <returns>Its id, which engines with another image store compute differently, or a name that it has.</returns>
+    /// <summary>Creates an image from an archive of <see cref="SaveAsync"/>, which it reads to the end. Names in the archive are ignored.</summary>
+    /// <returns>Its id, which engines with another image store compute differently.</returns>
     /// <exception cref="EngineException">It is no such archive, or it lacks a layer that is not here either.</exception>
     Task<string> LoadAsync(Stream archive, CancellationToken ct);
 }

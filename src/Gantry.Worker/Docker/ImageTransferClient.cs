@@ -23,7 +23,7 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
 
     /// <summary>Gets an image from another node, and from the next one if that fails.</summary>
     /// <param name="image">Reference or id.</param>
-    /// <param name="name">The name that the image gets here, if no other image has it.</param>
+    /// <param name="name">The name that the image gets here, if no other image has it. An image that is asked for by its id gets it only if it has it on the other node.</param>
     /// <param name="isOnlyIfLocal">Only if no registry has the image.</param>
     public async Task<ImageFetchResult> FetchAsync(string image, string name, bool isOnlyIfLocal, Action<string> progress, CancellationToken ct)
     {
@@ -37,7 +37,9 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
                 return new ImageFetchResult(null, problem);
             try
             {
-                return new ImageFetchResult(await ReceiveAsync(stream, offer, name, takesName: false, progress, ct), null);
+                // Any deployer can write a name beside the id of an image of their own.
+                var isNamed = !ImageReferenceParser.IsId(image) || offer.Tags.Contains(ImageReferenceParser.Familiar(name));
+                return new ImageFetchResult(await ReceiveAsync(stream, offer, isNamed ? name : null, takesName: false, progress, ct), null);
             }
             catch (WorkerConnectionException) when (offer.From is { } source && !failed.Contains(source))
             {
@@ -61,7 +63,7 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
         }
 
         await ImageArchiveSender.SendAsync(
-            stream, new ImageOffer(details.Id, details.Size, details.RootFS?.Layers ?? []), token => Task.FromResult(_archives.Open(details.Id)), ct);
+            stream, new ImageOffer(details.Id, details.Size, details.RootFS?.Layers ?? []) { Tags = details.RepoTags }, token => Task.FromResult(_archives.Open(details.Id)), ct);
     }
 
     /// <summary>Receives the image of an offer.</summary>

@@ -158,6 +158,17 @@ internal sealed class NodeNetworkProvisioner(
         }
     }
 
+    /// <summary>Checks a network as it is assigned and as it is here, either of which may have changed since the deploy.</summary>
+    /// <exception cref="EngineException">It is not of this cluster, or is more than a bridge without options.</exception>
+    public async Task RequirePlainAsync(string network, CancellationToken ct)
+    {
+        if (_assigned.GetValueOrDefault(network)?.Spec is not { } spec)
+            return;
+        var made = (await engine.Networks.ListAsync(EngineObjectFilter.None, ct)).Where(n => n.Name == network && IsOurs(n)).Select(n => NetworkCreateRequestMapper.SpecOf(n, spec));
+        if (spec.External || made.Append(spec).Any(HostPrivilegeDetector.ReachesOut))
+            throw EngineException.Refused(null, new EngineCallDescription("join the network", network), "it is external or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
+    }
+
     /// <returns>The attachments with an address of their own on networks where others are fixed.</returns>
     public async Task<IReadOnlyList<NetworkAttachment>> AddressedAsync(IReadOnlyList<NetworkAttachment> attachments, CancellationToken ct)
     {

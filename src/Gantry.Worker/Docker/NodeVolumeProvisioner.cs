@@ -24,13 +24,20 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     public void Assign(IReadOnlyList<VolumeSpec> volumes) => _assigned = volumes.ToDictionary(v => v.Name);
 
     /// <summary>Creates the volume if it is missing. An existing one is used unchanged, whoever created it.</summary>
-    /// <exception cref="EngineException">It cannot be created, or is external and missing.</exception>
-    public async Task EnsureAsync(string volume, CancellationToken ct)
+    /// <param name="mustBePlain">See <see cref="RequirePlain"/>.</param>
+    /// <exception cref="EngineException">It cannot be created, is external and missing, or is not plain.</exception>
+    public async Task EnsureAsync(string volume, bool mustBePlain, CancellationToken ct)
     {
-        if (await FindAsync(volume, ct) is not null)
+        if (await FindAsync(volume, ct) is { } found)
+        {
+            if (mustBePlain)
+                RequirePlain(found);
             return;
+        }
 
         var spec = _assigned.GetValueOrDefault(volume) ?? new VolumeSpec(volume);
+        if (mustBePlain && HostPrivilegeDetector.ReachesOut(spec))
+            throw NotPlain(volume);
         if (spec.External)
             throw EngineException.Refused(null, new EngineCallDescription("mount the volume", volume), "it is an external volume that does not exist on this node. Create it first");
         await engine.Volumes.CreateAsync(
@@ -47,13 +54,10 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
     /// <summary>Checks a volume as it is here, which the manager may not have known at the deploy.</summary>
     /// <exception cref="EngineException">It is not of this cluster, or leads out of the engine's folder.</exception>
-    public async Task RequirePlainAsync(string volume, CancellationToken ct)
+    public void RequirePlain(VolumeDetails volume)
     {
-        var isPlain = await FindAsync(volume, ct) is { } found
-            ? IsOurs(found) && !HostPrivilegeDetector.ReachesOut(SpecOf(found, wanted: null))
-            : _assigned.GetValueOrDefault(volume) is not { } spec || !HostPrivilegeDetector.ReachesOut(spec);
-        if (!isPlain)
-            throw EngineException.Refused(null, new EngineCallDescription("mount the volume", volume), "on this node it was not created by Gantry, or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
+        if (!IsOurs(volume) || HostPrivilegeDetector.ReachesOut(SpecOf(volume, wanted: null)))
+            throw NotPlain(volume.Name);
     }
 
     /// <summary>
@@ -144,6 +148,9 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             return null;
         }
     }
+
+    private static EngineException NotPlain(string volume) => EngineException.Refused(
+        null, new EngineCallDescription("mount the volume", volume), "on this node it was not created by Gantry, or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
 
     private static VolumeSpec SpecOf(VolumeDetails made, VolumeSpec? wanted) => new(made.Name)
     {

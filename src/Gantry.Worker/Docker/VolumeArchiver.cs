@@ -26,12 +26,15 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
 
     /// <summary>Sends the content of a volume.</summary>
     /// <param name="isPaused">Pauses the containers that use it meanwhile.</param>
-    public async Task SendAsync(string volume, bool isPaused, Stream stream, CancellationToken ct)
+    /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
+    public async Task SendAsync(string volume, bool isPaused, bool mustBePlain, Stream stream, CancellationToken ct)
     {
         ChunkedStreamWriter? blocks = null;
         var problem = await TryAsync(volume, async () =>
         {
-            _ = await engine.Volumes.InspectAsync(volume, ct);
+            var found = await engine.Volumes.InspectAsync(volume, ct);
+            if (mustBePlain)
+                volumes.RequirePlain(found);
             await WithHelperAsync(volume, isReadOnly: true, isPaused, async helper =>
             {
                 await using var content = await engine.Containers.ReadFilesAsync(helper, $"{Parent}/{VolumeArchiveChecksum.Root}", ct);
@@ -52,7 +55,8 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
 
     /// <summary>Replaces the content of a volume, which is created if it is missing. A bad archive changes nothing.</summary>
     /// <param name="isForced">Even while containers use it.</param>
-    public async Task ReceiveAsync(string volume, bool isForced, Stream stream, CancellationToken ct)
+    /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
+    public async Task ReceiveAsync(string volume, bool isForced, bool mustBePlain, Stream stream, CancellationToken ct)
     {
         var problem = await TryAsync(volume, async () =>
         {
@@ -69,7 +73,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             File.Delete(checkedFile.Name);
             await VolumeArchiveChecksum.VerifyAsync(new ChunkedStreamReader(stream), checkedFile, ct);
             checkedFile.Position = 0;
-            await volumes.EnsureAsync(volume, ct);
+            await volumes.EnsureAsync(volume, mustBePlain, ct);
             await ThrowIfUsedAsync(volume, isForced, ct);
             await WithHelperAsync(volume, isReadOnly: false, pausesUsers: false, helper => ReplaceAsync(helper, volume, checkedFile, ct), ct);
         });

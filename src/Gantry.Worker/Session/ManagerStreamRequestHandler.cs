@@ -77,11 +77,11 @@ internal sealed partial class ManagerStreamRequestHandler(
         : JsonWithoutDefaults.WriteBytes(await ResolveAsync(request, ct));
 
     private Task SendAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct) => request.Volume is { } volume
-        ? node.VolumeContents.SendAsync(volume, request.IsPaused, stream, ct)
+        ? node.VolumeContents.SendAsync(volume, request.IsPaused, request.MustBePlain, stream, ct)
         : node.Images.Transfers.SendAsync(request.Image ?? "", stream, ct);
 
     private Task ReceiveAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct) => request.Volume is { } volume
-        ? node.VolumeContents.ReceiveAsync(volume, request.IsForced, stream, ct)
+        ? node.VolumeContents.ReceiveAsync(volume, request.IsForced, request.MustBePlain, stream, ct)
         : node.Images.ReceiveAsync(request.Image, stream, ct);
 
     private async Task RemoveVolumeAsync(string volume, Stream stream, CancellationToken ct)

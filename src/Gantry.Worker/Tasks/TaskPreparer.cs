@@ -22,13 +22,14 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
     {
         RefuseUngranted(task);
         foreach (var attachment in task.Container.Networks)
-            await node.Networks.EnsureAsync(attachment.Network, ct);
-        foreach (var volume in task.Container.Mounts.Where(m => m.Type == MountType.Volume).Select(m => m.Source).OfType<string>())
         {
-            if (task.PlainVolumes?.Contains(volume) is true)
-                await node.Volumes.RequirePlainAsync(volume, ct);
-            await node.Volumes.EnsureAsync(volume, ct);
+            if (task.PlainNetworks?.Contains(attachment.Network) is true)
+                await node.Networks.RequirePlainAsync(attachment.Network, ct);
+            await node.Networks.EnsureAsync(attachment.Network, ct);
         }
+
+        foreach (var volume in task.Container.VolumeNames())
+            await node.Volumes.EnsureAsync(volume, mustBePlain: task.PlainVolumes?.Contains(volume) is true, ct);
 
         task = task with { Container = await TaskPlaceholderExpander.FillAsync(task, node.Self, node.Engine, ct) };
         task = task with { Container = await node.Files.MountAsync(task, node.Self, node.Engine, ct) };
@@ -60,8 +61,7 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
     {
         var image = await node.Images.EnsureAsync(task.Image, task.Container, progress, ct, task.ImageContent);
         Failpoint.Pass("worker.before-create");
-        var volumes = task.Container.Mounts.Where(m => m.Type == MountType.Volume).Select(m => m.Source).OfType<string>();
-        return await node.Volumes.MountAsync(volumes, () => MakeAsync(task, image, ct), ct);
+        return await node.Volumes.MountAsync(task.Container.VolumeNames(), () => MakeAsync(task, image, ct), ct);
     }
 
     private async Task<PreparedContainer> MakeAsync(AssignedTask task, ImageDetails image, CancellationToken ct)

@@ -66,12 +66,12 @@ internal sealed class LocalImageUploader(ApiClient api)
         if (found.Count == 0)
             return bundle;
         var listed = await api.GetAsync(ApiPathBuilder.Of("images"), ApiJsonContext.Default.ListResponseImageItem, ct);
-        var onNodes = listed.Items.Where(i => i.Nodes.Count > 0).Select(i => i.Identity).OfType<string>().Select(i => ImageReferenceParser.DigestOf(i) ?? i).ToHashSet();
+        var (onNodes, pulled) = (OnNodes(listed.Items), OnNodes(listed.Items.Where(i => !i.IsLocal)));
         var ids = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var users in images)
         {
             var isBuilt = bundle.BuiltImages.ContainsKey(users.First().Name);
-            if (found.FirstOrDefault(i => i.Is(users.Key)) is not { } image || !(isBuilt || await IsLocalAsync(image, users.Key, onNodes, ct)))
+            if (found.FirstOrDefault(i => i.Is(users.Key)) is not { } image || !(isBuilt || await IsLocalAsync(image, users.Key, pulled, ct)))
                 continue;
             var id = onNodes.Contains(image.Id) ? image.Id : await SendAsync(image, users, isDryRun, ct);
             foreach (var service in users)
@@ -94,17 +94,20 @@ internal sealed class LocalImageUploader(ApiClient api)
         return image.Id;
     }
 
+    private static HashSet<string> OnNodes(IEnumerable<ImageItem> images) =>
+        [.. images.Where(i => i.Nodes.Count > 0).Select(i => i.Identity).OfType<string>().Select(i => ImageReferenceParser.DigestOf(i) ?? i)];
+
     private static List<string> NodesOf(PlannedServiceChange service) => [.. service.Tasks.Select(t => t.Node).OfType<string>().Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>Whether no registry has the image.</summary>
-    /// <param name="onNodes">Ids and digests that nodes have.</param>
-    private async Task<bool> IsLocalAsync(LocalImageDetails image, string name, HashSet<string> onNodes, CancellationToken ct)
+    /// <param name="pulled">Digests that nodes have from a registry.</param>
+    private async Task<bool> IsLocalAsync(LocalImageDetails image, string name, HashSet<string> pulled, CancellationToken ct)
     {
         if (image.RepoDigests is not { Count: > 0 } digests)
             return true;
 
         // With containerd's image store, docker also lists a digest for what was only built here.
-        if (!digests.Any(d => ImageReferenceParser.DigestOf(d) == image.Id) || onNodes.Contains(image.Id))
+        if (!digests.Any(d => ImageReferenceParser.DigestOf(d) == image.Id) || pulled.Contains(image.Id))
             return false;
         return (await api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Of("images", "digest"), ("name", name)), ApiJsonContext.Default.ImageTagResolution, ct)).Digest is null;
     }

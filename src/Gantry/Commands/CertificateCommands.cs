@@ -26,9 +26,9 @@ internal static class CertificateCommands
         var key = new Option<string>("--key") { Description = "PEM file with the private key", HelpName = "FILE", Required = true };
         return new Command("create", "Store a TLS certificate for the ingress, or replace a stored one. Compose files refer to it with 'tls: NAME'").With(name, chain, key, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
-            var request = new StoreCertificateRequest(await ReadAsync("certificate", chain), await ReadAsync("key", key));
+            var request = new PutCertificateRequest(await ReadAsync("certificate", chain), await ReadAsync("key", key));
             var item = await session.Api.CallAsync(
-                ApiRequest.Put(session.ChangePath("certificates", session.Get(name)), request, ApiJsonContext.Default.StoreCertificateRequest), ApiJsonContext.Default.IngressCertificateItem, ct);
+                ApiRequest.Put(session.ChangePath("certificates", session.Get(name)), request, ApiJsonContext.Default.PutCertificateRequest), ApiJsonContext.Default.IngressCertificateItem, ct);
             session.Printer.Line($"{item.Name} {(session.IsDryRun ? "would be" : "is")} stored for {(item.Hosts.Count == 0 ? "no host name" : string.Join(", ", (IEnumerable<string?>)item.Hosts))}, valid until {item.ValidUntil:yyyy-MM-dd}.");
             return ExitCode.Ok;
 

@@ -18,7 +18,7 @@ internal sealed class ChangeSubmitter(CommandContext session)
         CheckOptions();
         if (!session.IsDryRun)
             return await FollowAsync(await SendAsync(call(null), ct), isDeploy: false, ct);
-        StackChangePlanFormatter.PrintAs(session, await session.Api.CallAsync(call(ApiPathBuilder.Flag(true)), ApiJsonContext.Default.ChangeResponse, ct));
+        StackChangePlanFormatter.PrintAs(session, await session.Api.CallAsync(call(ApiPathBuilder.Flag(true)), ApiJsonContext.Default.StackChangeResponse, ct));
         return ExitCode.Ok;
     }
 
@@ -34,11 +34,11 @@ internal sealed class ChangeSubmitter(CommandContext session)
     }
 
     // The response's plan is only printed with -o. Without, the server need not simulate the change once more.
-    private Task<ChangeResponse> SendAsync(ApiRequest change, CancellationToken ct) => session.Api.CallAsync(
-        session.IsGiven(session.Common.Output) ? change : change with { Headers = [.. change.Headers ?? [], ("Prefer", "return=minimal")] }, ApiJsonContext.Default.ChangeResponse, ct);
+    private Task<StackChangeResponse> SendAsync(ApiRequest change, CancellationToken ct) => session.Api.CallAsync(
+        session.IsGiven(session.Common.Output) ? change : change with { Headers = [.. change.Headers ?? [], ("Prefer", "return=minimal")] }, ApiJsonContext.Default.StackChangeResponse, ct);
 
     /// <summary>With <c>-o</c> the response is printed like a plan, without any other text.</summary>
-    private async Task<int> FollowAsync(ChangeResponse answer, bool isDeploy, CancellationToken ct)
+    private async Task<int> FollowAsync(StackChangeResponse answer, bool isDeploy, CancellationToken ct)
     {
         var isSilent = session.IsQuiet || session.IsGiven(session.Common.Output);
         if (session.IsGiven(session.Common.Output))

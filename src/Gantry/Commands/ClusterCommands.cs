@@ -59,8 +59,12 @@ internal static class ClusterCommands
             Description = "Limit the bandwidth of all image transfers between nodes together, in Mbit/s (default 0: no limit). Also applies to transfers in progress",
             HelpName = "MBITS",
         };
+        var nonRoot = new Option<bool?>("--run-as-non-root")
+        {
+            Description = "Require the role operator or an allow rule to run containers and commands as root (default false). Deployers must set a numeric user and no-new-privileges",
+        };
         return new Command("update", "Update cluster settings. Running tasks are not moved, except with --rebalance auto")
-            .With(strategy, addressPool, heartbeat, suspectAfter, downAfter, restartGrace, rebalance, mesh, life, imageRate, parts.Common.DryRun)
+            .With(strategy, addressPool, heartbeat, suspectAfter, downAfter, restartGrace, rebalance, mesh, life, imageRate, nonRoot, parts.Common.DryRun)
             .Does(parts, async (session, ct) =>
             {
                 var request = new ClusterUpdateRequest(
@@ -73,7 +77,8 @@ internal static class ClusterCommands
                     RebalanceOf(session.Get(rebalance)),
                     SpanOf(session, life),
                     MeshOf(session.Get(mesh)),
-                    session.Get(imageRate));
+                    session.Get(imageRate),
+                    session.Get(nonRoot));
                 if (request == new ClusterUpdateRequest())
                     throw CliException.Usage("No changes given.", "Run gantry cluster update --help to see the options.");
                 Print(session.Printer, await session.Api.CallAsync(
@@ -124,6 +129,8 @@ internal static class ClusterCommands
             printer.Line(string.Create(CultureInfo.InvariantCulture, $"node certificates valid for {cluster.NodeCertificateLife.TotalDays:0.##} days"));
         if (cluster.ImageRateMbits > 0)
             printer.Line($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
+        if (cluster.RunAsNonRoot)
+            printer.Line("run as non-root required");
         printer.Line();
         var table = new TextTable(["NODE", "RANGE", "NETWORKS", "MOST", "BLOCKED"]);
         foreach (var node in cluster.Nodes)

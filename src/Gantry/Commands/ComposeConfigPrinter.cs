@@ -113,7 +113,7 @@ internal static class ComposeConfigCommand
     public static Command CreateWithStored(SharedArguments parts)
     {
         var command = Create(parts);
-        command.Description += ". Subcommands manage the configs that are stored in the cluster";
+        command.Description = "Without a subcommand: print the merged compose files with all variables resolved, which needs no server. With one: manage the cluster's configs, the files that services mount with 'configs:'";
         foreach (var subcommand in SecretCommands.SubcommandsOf(parts, SecretKind.Config))
             command.Add(subcommand);
         return command;

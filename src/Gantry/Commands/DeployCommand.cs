@@ -59,7 +59,7 @@ internal static class DeployCommand
         if (!session.Get(session.Common.Yes))
         {
             var preview = await session.Api.CallAsync(
-                ApiRequest.Put(ApiPathBuilder.With(path, ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest), ApiJsonContext.Default.ChangeResponse, ct);
+                ApiRequest.Put(ApiPathBuilder.With(path, ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest), ApiJsonContext.Default.StackChangeResponse, ct);
             if (!await AgreesAsync(session, preview, ct))
                 return ExitCode.Error;
 
@@ -70,7 +70,7 @@ internal static class DeployCommand
         return await new ChangeSubmitter(session).DeployAsync(ApiRequest.Put(path, request, ApiJsonContext.Default.DeployRequest) with { Headers = headers }, ct);
     }
 
-    private static async Task<bool> AgreesAsync(CommandContext session, ChangeResponse preview, CancellationToken ct)
+    private static async Task<bool> AgreesAsync(CommandContext session, StackChangeResponse preview, CancellationToken ct)
     {
         var plan = preview.Plan;
         var removed = plan.Services.Where(s => s.Kind == PlannedChangeType.Remove).Select(s => s.Service)
@@ -97,14 +97,14 @@ internal static class ConfirmationPrompt
     /// <param name="preview">The change to confirm; null if the question is complete without it.</param>
     /// <returns>False if the user answered no.</returns>
     /// <exception cref="CliException">There is no terminal to ask on.</exception>
-    public static Task<bool> OfAsync(CommandContext session, ChangeResponse? preview, string question, CancellationToken ct)
+    public static Task<bool> OfAsync(CommandContext session, StackChangeResponse? preview, string question, CancellationToken ct)
     {
         if (preview is not null && session.Printer.IsTerminal)
             StackChangePlanFormatter.Print(session.Printer, preview.Plan, preview.Warnings);
         return OfAsync(session.Printer, question, ct);
     }
 
-    /// <inheritdoc cref="OfAsync(CommandContext, ChangeResponse?, string, CancellationToken)"/>
+    /// <inheritdoc cref="OfAsync(CommandContext, StackChangeResponse?, string, CancellationToken)"/>
     public static async Task<bool> OfAsync(Printer printer, string question, CancellationToken ct)
     {
         if (!printer.Environment.InIsTerminal || !printer.IsTerminal)

@@ -45,7 +45,9 @@ internal static class ImageCommands
                 if (await LocalImageUploader.FindAsync([name], ct) is not [var image, ..])
                     throw new CliException(ExitCode.NotFound, $"Image '{name}' not found in Docker on this machine.", "List the local images with 'docker image ls'.");
                 var receipt = await new LocalImageUploader(session.Api).PushAsync(image, Model.Services.ImageReferenceParser.IsId(name) ? null : name, session.Get(node), ct);
-                session.Printer.Line(session.IsQuiet ? receipt.Id : $"{name} is now on node {receipt.Node}.");
+                if (receipt.Warning is { } warning)
+                    session.Printer.Warning(warning);
+                session.Printer.Line(session.IsQuiet ? receipt.Id : $"{(receipt.Warning is null ? name : receipt.Id)} is now on node {receipt.Node}.");
                 return ExitCode.Ok;
             }, ct));
     }

@@ -9,14 +9,14 @@ namespace Gantry.Commands;
 /// <summary><c>gantry logs STACK|SERVICE|TASK</c></summary>
 internal static class LogsCommand
 {
-    public static Command Create(SharedArguments parts, bool isOfTask) => Create(parts, parts.LogSource(), isOfTask, run: null);
+    public static Command Create(SharedArguments parts, bool isOfTask) => Create(parts, isOfTask ? "Show the container logs of a task" : "Show the container logs of a service, a task or a whole stack", parts.LogSource(), isOfTask, run: null);
 
     /// <summary>Shows one run, as the tasks of others have the same names.</summary>
     public static Command CreateOfJob(SharedArguments parts) =>
-        Create(parts, parts.Service(), isOfTask: false, new Option<int?>("--run") { Description = "Number of the run to show (default: the last one)", HelpName = "N" });
+        Create(parts, "Show the container logs of one run of a job", parts.Service(), isOfTask: false, new Option<int?>("--run") { Description = "Number of the run to show (default: the last one)", HelpName = "N" });
 
     /// <param name="run">Only for jobs.</param>
-    private static Command Create(SharedArguments parts, Argument<string> subject, bool isOfTask, Option<int?>? run)
+    private static Command Create(SharedArguments parts, string description, Argument<string> subject, bool isOfTask, Option<int?>? run)
     {
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep running and show new output" };
         var since = new Option<string?>("--since") { Description = "Only show lines since this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago", HelpName = "TIME" };
@@ -31,7 +31,7 @@ internal static class LogsCommand
             HelpName = "FORM",
             CompletionSources = { "table", "json" },
         };
-        var command = new Command("logs", "Show container logs").With(subject, follow, since, until, tail, timestamps, noPrefix, raw, output);
+        var command = new Command("logs", description).With(subject, follow, since, until, tail, timestamps, noPrefix, raw, output);
         if (run is not null)
             command.Add(run);
         return command

@@ -142,7 +142,7 @@ internal sealed class DeployRequestBuilder(
     }
 
     /// <inheritdoc cref="LocalImageUploader.WithUnsent"/>
-    public ChangeResponse WithUnsentImages(ChangeResponse plan) => plan with { Plan = _images.WithUnsent(plan.Plan) };
+    public StackChangeResponse WithUnsentImages(StackChangeResponse plan) => plan with { Plan = _images.WithUnsent(plan.Plan) };
 
     /// <summary>Like <see cref="GatherAsync"/>, but without registry logins, for commands that do not contact the server.</summary>
     public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct)

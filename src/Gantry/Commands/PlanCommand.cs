@@ -34,7 +34,7 @@ internal static class PlanCommand
         var (stack, request) = await intent.GatherAsync(isDryRun: true, ct);
         var answer = await session.Api.CallAsync(
             ApiRequest.Put(ApiPathBuilder.With(ApiPathBuilder.Of("stacks", stack), ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest),
-            ApiJsonContext.Default.ChangeResponse,
+            ApiJsonContext.Default.StackChangeResponse,
             ct);
         StackChangePlanFormatter.PrintAs(session, intent.WithUnsentImages(answer));
         return detailedExitCode && !answer.Plan.IsEmpty ? ExitCode.PlanHasChanges : ExitCode.Ok;

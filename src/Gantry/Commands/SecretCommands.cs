@@ -52,7 +52,7 @@ internal static class SecretCommands
             var length = kind == SecretKind.Secret ? session.Get(generate) : null;
             var value = length is { } count ? Generated(count) : await ReadAsync(session, session.Get(file), ct);
             var item = await session.Api.CallAsync(
-                ApiRequest.Put(session.ChangePath($"{word}s", session.Get(name)), new StoreSecretRequest(value), ApiJsonContext.Default.StoreSecretRequest), ApiJsonContext.Default.SecretItem, ct);
+                ApiRequest.Put(session.ChangePath($"{word}s", session.Get(name)), new PutSecretRequest(value), ApiJsonContext.Default.PutSecretRequest), ApiJsonContext.Default.SecretItem, ct);
             session.Printer.Line($"{item.Name} {(session.IsDryRun ? "would be" : "is")} at version {item.Version}.{SecretHistoryCommands.UsersOf(item)}");
             SecretHistoryCommands.NoteNextDeploy(session, item);
             return ExitCode.Ok;

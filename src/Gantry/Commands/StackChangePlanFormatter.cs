@@ -9,26 +9,26 @@ namespace Gantry.Commands;
 internal static class StackChangePlanFormatter
 {
     /// <summary>Prints the plan in the format of <c>-o</c>.</summary>
-    public static void PrintAs(CommandContext session, ChangeResponse answer)
+    public static void PrintAs(CommandContext session, StackChangeResponse answer)
     {
         var form = session.Form();
         switch (form)
         {
             case OutputFormat.Json:
-                session.Printer.Line(JsonFormatter.Of(answer, ApiJsonContext.Default.ChangeResponse));
+                session.Printer.Line(JsonFormatter.Of(answer, ApiJsonContext.Default.StackChangeResponse));
                 break;
             case OutputFormat.JsonLines:
-                session.Printer.Line(JsonFormatter.Of(answer, ApiJsonContext.Default.ChangeResponse, isIndented: false));
+                session.Printer.Line(JsonFormatter.Of(answer, ApiJsonContext.Default.StackChangeResponse, isIndented: false));
                 break;
             case OutputFormat.Yaml:
-                session.Printer.Line(JsonToYamlConverter.Of(answer, ApiJsonContext.Default.ChangeResponse));
+                session.Printer.Line(JsonToYamlConverter.Of(answer, ApiJsonContext.Default.StackChangeResponse));
                 break;
             case OutputFormat.Names or OutputFormat.Ids:
                 foreach (var service in answer.Plan.Services.Where(s => s.Kind != PlannedChangeType.None))
                     session.Printer.Line($"{answer.Plan.Stack}_{service.Service}");
                 break;
             case OutputFormat.Template { Text: { IsTable: false } template }:
-                session.Printer.Line(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(answer, ApiJsonContext.Default.ChangeResponse)));
+                session.Printer.Line(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(answer, ApiJsonContext.Default.StackChangeResponse)));
                 break;
             case OutputFormat.Table table:
                 Print(session.Printer, answer.Plan, answer.Warnings, showsUnchanged: table.IsWide);

@@ -56,7 +56,7 @@ internal static class StackCommands
         if (!session.IsDryRun && !session.Get(session.Common.Yes))
         {
             var preview = await session.Api.CallAsync(
-                ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", "true"))), ApiJsonContext.Default.ChangeResponse, ct);
+                ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", "true"))), ApiJsonContext.Default.StackChangeResponse, ct);
             var question = withVolumes ? $"Remove stack {stack} and the data in its volumes?" : $"Remove stack {stack}?";
             if (!await ConfirmationPrompt.OfAsync(session, preview, question, ct))
                 return ExitCode.Error;

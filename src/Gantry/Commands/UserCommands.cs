@@ -44,7 +44,7 @@ internal static class UserCommands
         {
             var (grants, members) = (RolesIn(session.All(roles)), session.All(groups));
             var password = session.Get(noPassword) ? null : await PasswordAsync(session, session.Get(passwordStdin), ct);
-            var item = await StoreAsync(session, session.Get(name), new StoreUserRequest(grants, members, password, session.All(allow)), ct);
+            var item = await StoreAsync(session, session.Get(name), new PutUserRequest(grants, members, password, session.All(allow)), ct);
             session.Printer.Line(session.IsDryRun ? $"Would create {item.Name}." : item.Name);
             return ExitCode.Ok;
         });
@@ -61,13 +61,13 @@ internal static class UserCommands
         var allowRemove = new Option<string[]>("--allow-rm") { Description = "Remove an allow rule. Stacks that were deployed with it keep running; can be repeated", HelpName = "FIELD=VALUE" };
         return new Command("update", "Change the roles, groups, allow rules or password of a user").With(name, roles, groups, allowAdd, allowRemove, password, passwordStdin, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
-            var request = new StoreUserRequest(
+            var request = new PutUserRequest(
                 session.IsGiven(roles) ? RolesIn(session.All(roles)) : null,
                 session.IsGiven(groups) ? [.. session.All(groups).Where(g => g.Length > 0)] : null,
                 session.Get(password) || session.Get(passwordStdin) ? await PasswordAsync(session, session.Get(passwordStdin), ct) : null,
                 session.IsGiven(allowAdd) ? session.All(allowAdd) : null,
                 session.IsGiven(allowRemove) ? session.All(allowRemove) : null);
-            if (request == new StoreUserRequest())
+            if (request == new PutUserRequest())
                 throw CliException.Usage("Nothing to change.", "Use --role, --group, --allow-add, --allow-rm or --password.");
             var item = await StoreAsync(session, session.Get(name), request, ct);
             session.Printer.Line(session.IsDryRun ? $"Would change {item.Name}." : item.Name);
@@ -114,7 +114,7 @@ internal static class UserCommands
         return new Command("create", "Create a user group, or replace its roles and allow rules").With(name, roles, allow, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
             var item = await session.Api.CallAsync(
-                ApiRequest.Put(session.ChangePath("groups", session.Get(name)), new StoreUserGroupRequest(RolesIn(session.All(roles)), session.All(allow)), ApiJsonContext.Default.StoreUserGroupRequest), ApiJsonContext.Default.UserGroupItem, ct);
+                ApiRequest.Put(session.ChangePath("groups", session.Get(name)), new PutUserGroupRequest(RolesIn(session.All(roles)), session.All(allow)), ApiJsonContext.Default.PutUserGroupRequest), ApiJsonContext.Default.UserGroupItem, ct);
             session.Printer.Line(session.IsDryRun ? $"Would store {item.Name}." : item.Name);
             return ExitCode.Ok;
         });
@@ -123,8 +123,8 @@ internal static class UserCommands
     private static Command CreateGroupLs(SharedArguments parts) => SharedArguments.List("List user groups").Shows(parts, canWatch: true)
         .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("groups"), Groups, ct));
 
-    private static Task<UserItem> StoreAsync(CommandContext session, string name, StoreUserRequest request, CancellationToken ct) =>
-        session.Api.CallAsync(ApiRequest.Put(session.ChangePath("users", name), request, ApiJsonContext.Default.StoreUserRequest), ApiJsonContext.Default.UserItem, ct);
+    private static Task<UserItem> StoreAsync(CommandContext session, string name, PutUserRequest request, CancellationToken ct) =>
+        session.Api.CallAsync(ApiRequest.Put(session.ChangePath("users", name), request, ApiJsonContext.Default.PutUserRequest), ApiJsonContext.Default.UserItem, ct);
 
     private static async Task<string> PasswordAsync(CommandContext session, bool fromInput, CancellationToken ct)
     {
@@ -252,7 +252,7 @@ internal static class CredentialCommands
         });
     }
 
-    private static Command CreateLs(SharedArguments parts) => SharedArguments.List("List your API tokens, access keys and sessions. Administrators see those of all users").Shows(parts, canWatch: true)
+    private static Command CreateLs(SharedArguments parts) => SharedArguments.List("List your credentials: API tokens (sent with requests), access keys (sign requests) and browser sessions. Administrators see those of all users").Shows(parts, canWatch: true)
         .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("credentials"), Tokens, ct));
 
     private static Command CreateRevoke(SharedArguments parts)

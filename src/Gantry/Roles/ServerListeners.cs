@@ -34,7 +34,7 @@ internal sealed class ServerListeners : IAsyncDisposable
     private bool _hasOwnPort;
 
     public ServerListeners(
-        ServerSettings settings, ManagerComponents manager, WorkerComponents worker, DataKeyCipher box, KeyStore keys, ClusterCertificateAuthority authority, AdminToken token,
+        ServerSettings settings, ManagerComponents manager, WorkerComponents worker, DataKeyCipher box, EncryptionKeyStore keys, ClusterCertificateAuthority authority, AdminToken token,
         TimeProvider time, ILoggerFactory logs)
     {
         _settings = settings;

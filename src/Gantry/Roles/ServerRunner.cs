@@ -41,7 +41,7 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         using var logs = ServerLoggerFactory.Create();
         NodeProcess.Prepare(logs);
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
-        var keys = KeyStore.In(settings.DataDirectory);
+        var keys = EncryptionKeyStore.In(settings.DataDirectory);
         await using var store = await OpenStoreAsync(time, logs, ct);
         var box = OpenBox(keys, store.Current);
         if (!box.IsLocked)
@@ -74,7 +74,7 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
     }
 
     // The store has not been written to yet: with the wrong keys it stays as it is.
-    private DataKeyCipher OpenBox(KeyStore keys, Snapshot state)
+    private DataKeyCipher OpenBox(EncryptionKeyStore keys, Snapshot state)
     {
         try
         {

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Gantry.ClusterTests.Testing;
 using Microsoft.Playwright;
 
@@ -22,7 +20,7 @@ public sealed class PageActionTests
           db:
             image: busybox:1.36
             init: true
-            command: [sh, -ec, "head -c 3000000 /dev/zero > /data/file; echo ready for orders; exec sleep 100000"]
+            command: [sh, -ec, "head -c 3000000 /dev/zero > /data/file; echo ERROR no backup; echo DEBUG cache is cold; echo ready for orders; exec sleep 100000"]
             environment: {VERSION: v1}
             volumes: ["data:/data"]
             x-gantry: {release: {strategy: canary, steps: [{percent: 50}, {percent: 100, pause: 10m}]}}
@@ -34,6 +32,7 @@ public sealed class PageActionTests
         volumes: {data: {}}
         """;
 
+    private readonly List<string> _problems = [];
     private LabCluster _cluster = null!;
     private PageBrowser _browser = null!;
 
@@ -53,6 +52,7 @@ public sealed class PageActionTests
 
         // Browsers lose files of a page while the networks of their machine change.
         await browser.Page.RouteAsync("**/gantry.js", lost => lost.AbortAsync(), new() { Times = 1 });
+        await browser.CollectCommandsAsync();
         await browser.VisitAsync(Server, Ct);
         await browser.CreateUserAsync();
 
@@ -66,17 +66,24 @@ public sealed class PageActionTests
         await UseNodesAsync();
         await SteerReleaseAsync($"{release}");
         await UseHistoryAndEditorAsync();
+        await UseOtherRolesAsync();
         await ReplaceTasksAsync();
         await RollBackFromOverviewAsync();
         await RemoveStackAndVolumeAsync();
         Assert.False(await Page.GetByText("This page has stopped working").IsVisibleAsync());
         await ChangePasswordAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
+        Assert.Superset(
+            new HashSet<string> { "gantry user password", "gantry user create ben --role deployer", "gantry node update --label-rm zone m1", $"gantry deployment abort {release}", "gantry certificate rm bought", "gantry config set motd FILE" },
+            browser.Commands.Keys.ToHashSet());
+        _problems.AddRange(browser.CommandProblems);
+        Assert.True(_problems.Count == 0, string.Join("\n", _problems));
     }
 
     private async Task UseTokensAndUsersAsync()
     {
         await _browser.OpenAsync("settings");
+        await _browser.FactAsync("Role", "admin");
         await Button("dark").ClickAsync();
         await Page.WaitForFunctionAsync("() => getComputedStyle(document.documentElement).getPropertyValue('--mud-native-html-color-scheme').trim() === 'dark'");
         await Button("system").ClickAsync();
@@ -99,7 +106,7 @@ public sealed class PageActionTests
         await Button("Change ben").ClickAsync();
         await Page.GetByLabel("Roles").FillAsync("deployer:shop");
         await Page.GetByLabel("Allow rules").FillAsync("cap_add=NET_ADMIN");
-        await _browser.KeepPictureAsync("change-user");
+        _problems.AddRange(await _browser.InspectAsync("change-user"));
         await Button("Save").ClickAsync();
         await Cell("deployer:shop may deploy cap_add=NET_ADMIN").WaitForAsync();
         await Button("Remove ben").ClickAsync();
@@ -123,6 +130,7 @@ public sealed class PageActionTests
         await SaveAsync("first");
         await Button("Change motd").ClickAsync();
         Assert.Equal("first", await Page.GetByLabel("Value").InputValueAsync());
+        _problems.AddRange(await _browser.InspectAsync("change-config"));
         await SaveAsync("second");
         await Cell("2").WaitForAsync();
         await Button("motd").ClickAsync();
@@ -164,7 +172,9 @@ public sealed class PageActionTests
         await Page.GetByLabel("Search in these lines").FillAsync("slow");
         await GoneAsync(lines.GetByText("GET /products").First);
         await Button("Pause").ClickAsync();
-        await Page.GetByText("Paused at").WaitForAsync();
+        var (paused, written) = (await Page.GetByText("Paused at").InnerTextAsync(), await WrittenAsync(Ct));
+        await Server.UntilAsync(async token => await WrittenAsync(token) > written + 3, Eventually.Patience, "more lines are written", Ct);
+        Assert.Equal(paused, await Page.GetByText("Paused at").InnerTextAsync());
         var download = await Page.RunAndWaitForDownloadAsync(() => Button("Download").ClickAsync());
         Assert.Equal("shop_web.log", download.SuggestedFilename);
         Assert.All(await File.ReadAllLinesAsync(await download.PathAsync(), Ct), line => Assert.EndsWith("WARN slow query", line, StringComparison.Ordinal));
@@ -173,6 +183,10 @@ public sealed class PageActionTests
         await Page.GetByLabel("Search in these lines").FillAsync("");
         await Page.GetByRole(AriaRole.Link, new() { Name = "shop_db" }).ClickAsync();
         await lines.GetByText("ready for orders").WaitForAsync();
+        await Page.Locator(".log-error").GetByText("no backup").WaitForAsync();
+        await Page.Locator(".log-debug").GetByText("cache is cold").WaitForAsync();
+
+        async Task<int> WrittenAsync(CancellationToken ct) => (await Server.Api.TextAsync("/v1/services/shop_web/logs", ct)).Count(c => c == '\n');
     }
 
     private async Task UseNodesAsync()
@@ -196,16 +210,12 @@ public sealed class PageActionTests
         await Button("pause shop.example.com/").ClickAsync();
         await Button("resume shop.example.com/").ClickAsync();
         await Cell("active").WaitForAsync();
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var (request, names) = (new CertificateRequest("CN=shop.example.com", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
-        names.AddDnsName("shop.example.com");
-        request.CertificateExtensions.Add(names.Build());
-        using var certificate = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(30));
+        var (certificate, key) = SecureClient.SelfSigned("shop.example.com");
         await Button("Store a certificate").ClickAsync();
         await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("bought");
-        await Page.GetByLabel("Certificate and intermediates").FillAsync(certificate.ExportCertificatePem());
-        await Page.GetByLabel("Private key").FillAsync(key.ExportPkcs8PrivateKeyPem());
-        await _browser.KeepPictureAsync("store-certificate");
+        await Page.GetByLabel("Certificate and intermediates").FillAsync(certificate);
+        await Page.GetByLabel("Private key").FillAsync(key);
+        _problems.AddRange(await _browser.InspectAsync("store-certificate"));
         await Button("Save").ClickAsync();
         await Cell("valid").WaitForAsync();
         await Button("Remove bought").ClickAsync();
@@ -222,6 +232,7 @@ public sealed class PageActionTests
         await _browser.OpenAsync($"deployments/{deployment}");
         await Button("Promote").WaitForAsync();
         Assert.Equal(0, await Button("Resume").CountAsync());
+        _problems.AddRange(await _browser.InspectAsync("rollout"));
         await Button("Promote").ClickAsync();
         await Page.GetByText("canary at 100 %, continues after 600 s").WaitForAsync();
         await Button("Promote").WaitForAsync();
@@ -258,10 +269,62 @@ public sealed class PageActionTests
         await _browser.OpenAsync("stacks/shop?tab=history");
         await Revision(5).GetByText("current").WaitForAsync();
         await _browser.OpenAsync("deploy");
-        await Button("Job by schedule").ClickAsync();
-        await Page.Locator(".code-line").Filter(new() { HasText = "schedule:" }).WaitForAsync();
+        await Page.GetByLabel("Name of the stack").FillAsync("new");
+        foreach (var (template, service) in new[] { ("Web server", "web"), ("App with database", "db"), ("Job by schedule", "cleanup"), ("Website with HTTPS", "site") })
+        {
+            await Button(template).ClickAsync();
+            await Page.Locator(".plan-create").GetByText($"{service} is created").WaitForAsync();
+        }
 
         ILocator Revision(int number) => Page.Locator(".history li").Filter(new() { Has = Heading($"Revision {number}") });
+    }
+
+    private async Task UseOtherRolesAsync()
+    {
+        var command = new GantryCommand(Server.Folder) { ["GANTRY_HOST"] = $"unix://{Server.SocketPath}", Input = Password };
+        (await command.RunAsync(Ct, "user", "create", "dora", "--role", "deployer:shop", "--password-stdin")).Expect(0);
+        await Button("Log out").ClickAsync();
+        await LogInAsync("dora", "not her password");
+        await Page.GetByRole(AriaRole.Alert).GetByText("Wrong user name or password").WaitForAsync();
+        await LogInAsync("dora", Password);
+        await Page.GetByText("1 stack").Or(Heading("Needs attention")).WaitForAsync();
+        foreach (var path in (string[])["nodes", "nodes/m1", "map"])
+        {
+            await _browser.OpenAsync(path);
+            await Page.Locator("h1").Filter(new() { HasText = path.Split('/')[^1] }).WaitForAsync();
+            await Page.GetByText("You may see single stacks").WaitForAsync();
+        }
+
+        await _browser.OpenAsync("ingress");
+        await Page.GetByTitle("Needs the role admin.").WaitForAsync();
+        Assert.True(await Button("Store a certificate").IsDisabledAsync());
+        await Button("pause shop.example.com/").ClickAsync();
+        await Button("resume shop.example.com/").ClickAsync();
+        await Cell("active").WaitForAsync();
+        Assert.False(await Page.GetByText("This page is incomplete").IsVisibleAsync());
+        await Page.RouteAsync("**/v1/networks?watch=true", route => route.FulfillAsync(new() { Status = 503 }));
+        await _browser.OpenAsync("networks");
+        await Page.GetByText("This page is incomplete: The server returned status 503.").WaitForAsync();
+        await _browser.OpenAsync("settings?tab=users");
+        await _browser.FactAsync("Role", "deployer in shop");
+        await GoneAsync(Page.GetByText("This page is incomplete"));
+        await Page.GetByLabel("Current password").FillAsync("not her password");
+        await Page.GetByLabel("New password").FillAsync("another horse battery");
+        await Button("Change password").ClickAsync();
+        await Page.Locator(".mud-snackbar").GetByText("password").WaitForAsync();
+
+        // Her page ends with her.
+        (await command.RunAsync(Ct, "user", "rm", "dora")).Expect(0);
+        await LogInAsync("ana", Password);
+        await Heading("Overview").WaitForAsync();
+    }
+
+    private async Task LogInAsync(string user, string password)
+    {
+        await Heading("Log in to Gantry").WaitForAsync();
+        await Page.GetByLabel("User name").FillAsync(user);
+        await Page.GetByLabel("Password").FillAsync(password);
+        await Button("Log in").ClickAsync();
     }
 
     private async Task ReplaceTasksAsync()
@@ -291,6 +354,12 @@ public sealed class PageActionTests
         await Server.Api.DeployAsync("crashing", Working.Replace("100000", "no-number", StringComparison.Ordinal), Ct);
 
         await _browser.OpenAsync("");
+        var trouble = Page.Locator(".problems li").Filter(new() { HasText = "crashing / app" });
+        await trouble.GetByText("The task was restarted").WaitForAsync();
+        Assert.Equal(["crashing / app", "Explain", "Logs"], await trouble.GetByRole(AriaRole.Link).AllTextContentsAsync());
+        await _browser.OpenAsync("services/crashing_app");
+        await Page.Locator("td[data-label=Restarts]").Filter(new() { HasTextRegex = new("^[1-9]") }).First.WaitForAsync();
+        await _browser.OpenAsync("");
         await Button("Roll back").ClickAsync();
 
         await Server.UntilAsync(token => Server.IsInServiceAsync("crashing", token), Eventually.Patience, "the version before runs", Ct);
@@ -306,6 +375,8 @@ public sealed class PageActionTests
         await Cell("3 MB").WaitForAsync();
 
         await _browser.OpenAsync("stacks/shop");
+        var asked = await Page.RunAndWaitForResponseAsync(() => Button("Get newest images").ClickAsync(), "**/v1/stacks/shop/redeploy");
+        Assert.True(asked.Ok);
         await Button("One replica of web less").ClickAsync();
         await Dialog.GetByText("Stop the last replica of shop_web?").WaitForAsync();
         await ConfirmAsync("Cancel");
@@ -337,10 +408,7 @@ public sealed class PageActionTests
         await Page.GetByLabel("Current password").FillAsync(Password);
         await Page.GetByLabel("New password").FillAsync("another horse battery");
         await Button("Change password").ClickAsync();
-        await Heading("Log in to Gantry").WaitForAsync();
-        await Page.GetByLabel("User name").FillAsync("ana");
-        await Page.GetByLabel("Password").FillAsync("another horse battery");
-        await Button("Log in").ClickAsync();
+        await LogInAsync("ana", "another horse battery");
         await Heading("Overview").WaitForAsync();
     }
 

@@ -1,6 +1,4 @@
 using Gantry.ClusterTests.Testing;
-using Gantry.Commands;
-using Gantry.Output;
 using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Hosts;
@@ -47,11 +45,13 @@ public sealed class PageTests
         var page = browser.Page;
         List<string> problems = [];
 
+        await browser.CollectCommandsAsync();
         await browser.VisitAsync(cluster.Server, Ct);
         problems.AddRange(await browser.InspectAsync("login"));
         await browser.CreateUserAsync();
         await page.GetByText("Nothing runs here yet").WaitForAsync();
         await InspectPagesAsync("empty", Lists);
+        await ReadEmptyPagesAsync(browser);
 
         // A secret, and a file with a mistake.
         await browser.OpenAsync("secrets");
@@ -69,9 +69,10 @@ public sealed class PageTests
         await browser.KeepPictureAsync("mistake");
         Assert.True(await Button("Deploy").IsDisabledAsync());
         await page.GetByLabel("Compose file").FillAsync(Shop);
+        await page.Locator(".plan-create").Filter(new() { HasTextRegex = new(@"web is created\s*\(tasks: [0-9] on m[0-9]") }).WaitForAsync();
         await Button("Deploy 4 changes").ClickAsync();
         await Heading("shop revision 1").WaitForAsync();
-        await page.Locator(".steps").First.WaitForAsync();
+        await page.Locator(".task-line").Filter(new() { HasText = "ready after" }).Locator(".step-done").GetByText("healthy").First.WaitForAsync();
         await State("succeeded").WaitForAsync();
 
         // A version that cannot work is rolled back, and the page says why.
@@ -82,6 +83,7 @@ public sealed class PageTests
         await page.Keyboard.PressAsync("Enter");
         await page.GetByLabel("Compose file").FillAsync("services: {web: {deploy: {replicas: 7}}}");
         await Button("Deploy 1 change").WaitForAsync();
+        await page.Locator(".plan li").Filter(new() { HasText = "3 → 7" }).WaitForAsync();
         await browser.KeepPictureAsync("second-file");
         await Button("Remove compose.override.yaml").ClickAsync();
         await page.GetByText("Nothing: this is what runs already.").WaitForAsync();
@@ -94,6 +96,7 @@ public sealed class PageTests
         var trouble = page.Locator(".problems li").Filter(new() { HasText = "deployment of shop" });
         await trouble.GetByText("Exited with code 3").WaitForAsync();
         await trouble.GetByRole(AriaRole.Link, new() { Name = "Show" }).WaitForAsync();
+        await page.Locator("section").Filter(new() { HasText = "Latest" }).GetByText("shop").First.WaitForAsync();
         foreach (var chart in (string[])["CPU", "Memory", "Network traffic", "Disk reads and writes"])
             await page.GetByRole(AriaRole.Img, new() { Name = $"{chart} over the last hour" }).WaitForAsync();
 
@@ -107,14 +110,23 @@ public sealed class PageTests
         foreach (var replica in (string[])["web.1", "web.4"])
             await page.Locator(".log-warn").Filter(new() { HasText = $"{replica}WARN slow query" }).First.WaitForAsync();
 
+        await ReadBusyPagesAsync(browser);
         await browser.OpenAsync("map");
         await page.Locator(".map-task").Filter(new() { HasText = "shop_cache.1" }).HoverAsync();
         await page.Locator(".map-task.same").Filter(new() { HasText = "shop_cache.2" }).WaitForAsync();
 
         // Found by name, and typed into.
+        await page.Keyboard.PressAsync("Meta+k");
+        await page.GetByRole(AriaRole.Combobox).WaitForAsync();
+        await page.Keyboard.PressAsync("Escape");
+        await page.GetByRole(AriaRole.Dialog).WaitForAsync(new() { State = WaitForSelectorState.Detached });
         await page.Keyboard.PressAsync("Control+k");
-        await page.GetByRole(AriaRole.Combobox).FillAsync("api");
-        await page.GetByRole(AriaRole.Option, new() { Name = "api_key" }).WaitForAsync();
+        foreach (var found in (string[])["api_key secret", "m3 node", "shop stack", "shop_db service", "shop.example.com/ route", "busybox:1.36 image", "Runs of shop_report job", "ana user", "shop revision 2 deployment"])
+        {
+            await page.GetByRole(AriaRole.Combobox).FillAsync(found);
+            await page.GetByRole(AriaRole.Option, new() { Name = found }).First.WaitForAsync();
+        }
+
         await page.GetByRole(AriaRole.Combobox).FillAsync("shop_d");
         await page.GetByRole(AriaRole.Option, new() { Name = "shop_data" }).WaitForAsync();
         await page.GetByRole(AriaRole.Option, new() { Name = "shop_default" }).WaitForAsync();
@@ -167,10 +179,16 @@ public sealed class PageTests
         await page.GetByText("m2 is removed.").WaitForAsync();
         Assert.DoesNotContain((await cluster.Server.Api.NodesAsync(Ct)).Items, n => n.Name == "m2");
 
+        // A node that fails is the first thing that the overview says.
+        await cluster.Workers[1].KillAsync(Ct);
+        await browser.OpenAsync("");
+        await page.Locator(".problems li:first-child").Filter(new() { HasText = "node m3" }).GetByRole(AriaRole.Link, new() { Name = "Show" }).WaitForAsync();
+
         await Button("Log out").ClickAsync();
         await Heading("Log in to Gantry").WaitForAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
-        problems.AddRange(browser.Commands.Select(c => (Command: c, Errors: ErrorsOf(c))).Where(c => c.Errors.Count > 0).Select(c => $"{c.Command}: {string.Join(" ", c.Errors)}"));
+        Assert.Contains("gantry node drain m2", browser.Commands.Keys);
+        problems.AddRange(browser.CommandProblems);
         Assert.True(problems.Count == 0, string.Join("\n", problems));
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
@@ -190,10 +208,70 @@ public sealed class PageTests
         }
     }
 
-    /// <summary>What the command line would say of a command that a page offers.</summary>
-    private static List<string> ErrorsOf(string command)
+    private static async Task ReadEmptyPagesAsync(PageBrowser browser)
     {
-        var words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..];
-        return [.. CommandTree.For(words, CliEnvironment.OfProcess(), () => []).Parse(words).Errors.Select(e => e.Message)];
+        foreach (var (path, thing) in new[] { ("stacks", "stack"), ("services", "service"), ("deployments", "deployment"), ("jobs", "job"), ("logs", "logs"), ("ingress", "route"), ("networks", "network"), ("volumes", "volume"), ("secrets", "secret") })
+        {
+            await browser.OpenAsync(path);
+            await browser.Page.Locator(".empty").Filter(new() { HasText = $"No {thing} yet" }).Locator(".hint code").WaitForAsync();
+        }
+    }
+
+    /// <summary>The stack has four replicas of web, and its second deploy has failed.</summary>
+    private static async Task ReadBusyPagesAsync(PageBrowser browser)
+    {
+        var page = browser.Page;
+        await browser.OpenAsync("services");
+        await browser.RowAsync("shop_web", "4 / 4", "busybox:1.36", "8080");
+        foreach (var first in (string[])["shop_cache", "shop_web"])
+        {
+            await page.GetByRole(AriaRole.Button, new() { Name = "Name", Exact = true }).ClickAsync();
+            await page.Locator("tbody tr:first-child").GetByText(first).WaitForAsync();
+        }
+
+        await browser.OpenAsync("services?q=cache");
+        await page.GetByText("1 of 4", new() { Exact = true }).WaitForAsync();
+        await browser.OpenAsync("stacks/shop");
+        await page.Locator(".service .tasks").GetByRole(AriaRole.Link, new() { Name = "shop_cache.2" }).ClickAsync();
+        await page.GetByRole(AriaRole.Heading, new() { Name = "Why shop_cache.2 is running" }).WaitForAsync();
+        await browser.FactAsync("Address in shop_default", @"10\.");
+        await browser.OpenAsync("deployments");
+        await browser.RowAsync("shop revision 2", "failed", "code 3", "by ana");
+        foreach (var (path, name, cell, detail) in new[]
+        {
+            ("images", "busybox:1.36", "shop_web", "\"identity\": \"sha256:"), ("networks", "shop_default", "on m1", "\"driver\": \""),
+            ("volumes", "shop_data", "shop_db", "\"stack\": \"shop\""), ("ingress", "shop.example.com/", "shop_web", "\"port\": 8080"),
+        })
+        {
+            await browser.OpenAsync(path);
+            await browser.RowAsync(name, cell);
+            await page.GetByRole(AriaRole.Button, new() { Name = $"Inspect {name}" }).First.ClickAsync();
+            await page.Locator(".output:focus").Filter(new() { HasText = detail }).WaitForAsync();
+        }
+
+        await browser.KeepPictureAsync("busy-inspect");
+        foreach (var path in (string[])["", "services/shop_web", "nodes/m1"])
+        {
+            await browser.OpenAsync(path);
+            await page.Locator("h1").Filter(new() { HasText = path.Length == 0 ? "Overview" : path.Split('_', '/')[^1] }).WaitForAsync();
+            await page.Locator(".meter").Filter(new() { HasTextRegex = new(@"Memory\s*[1-9][0-9.]* [kMG]B") }).WaitForAsync();
+        }
+
+        await browser.FactAsync("Engine", @"Docker [0-9]+\.");
+        await page.RunAndWaitForResponseAsync(() => page.GetByRole(AriaRole.Button, new() { Name = "24h" }).ClickAsync(), answer => answer.Ok && answer.Url.EndsWith("/m1/usage?last=24h", StringComparison.Ordinal));
+        foreach (var (by, amount) in new[] { ("Memory", "[kM]B"), ("CPU", "cores") })
+        {
+            await browser.OpenAsync("map");
+            await page.GetByRole(AriaRole.Link, new() { Name = by, Exact = true }).ClickAsync();
+            await page.Locator(".map-task").Filter(new() { HasTextRegex = new($@"shop_db\.1\s*[0-9.]+ {amount}") }).WaitForAsync();
+        }
+
+        // A phone has room for four pages in its rail.
+        var window = page.ViewportSize!;
+        await page.SetViewportSizeAsync(390, window.Height);
+        await page.GetByRole(AriaRole.Button, new() { Name = "More", Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Jobs", Exact = true }).ClickAsync();
+        await browser.RowAsync("shop_report");
+        await page.SetViewportSizeAsync(window.Width, window.Height);
     }
 }

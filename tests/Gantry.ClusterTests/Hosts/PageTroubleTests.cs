@@ -15,9 +15,18 @@ public sealed class PageTroubleTests
             image: busybox:1.36
             init: true
             command: [sh, -ec, "while :; do echo \"$$(date -u +%FT%TZ) $$MARKUP</span><script>document.title='ran'</script>\"; sleep 1; done"]
-            environment: {MARKUP: "{{Markup}}"}
-            labels: {markup: "{{Markup}}"}
+            environment: {MARKUP: "{{Markup}}", LINK: "javascript:document.title='ran'"}
+            labels: {markup: "{{Markup}}", link: "javascript:document.title='ran'", text: "[more](javascript:document.title='ran') <svg onload=document.title='ran'>"}
           db: {image: busybox:1.36, init: true, command: sleep 100000}
+        """;
+
+    private const string Registry = $$"""
+        services:
+          errors:
+            image: busybox:1.36
+            init: true
+            network_mode: host
+            command: [sh, -ec, "cd /tmp; echo \"{{Markup}}\" > /error.html; echo E404:/error.html > /conf; exec httpd -f -p 127.0.0.1:5000 -c /conf"]
         """;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -28,9 +37,15 @@ public sealed class PageTroubleTests
         await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
         await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);
         var page = browser.Page;
-        await browser.VisitAsync(cluster.Server, Ct);
+
+        // Somebody types the machine's address and the port, and nothing else.
+        var printed = await browser.VisitAsync(cluster.Server, Ct, address => $"http://{new Uri(address).Host}:4001");
+        Assert.Equal(printed.Split('#')[0], page.Url);
+        await page.GetByLabel("One-time code").FillAsync(printed.Split('=')[1]);
+        await browser.KeepPictureAsync("first-visit");
         await browser.CreateUserAsync();
         await cluster.Server.Api.DeployAsync("shop", Compose, Ct);
+        await cluster.Server.DeployAndWaitAsync("registry", Registry, Ct);
 
         // S41, S42: what containers write and what files say is shown as it is, at the time of the reader's clock.
         await browser.OpenAsync("services/shop_web?tab=logs");
@@ -42,6 +57,14 @@ public sealed class PageTroubleTests
         Assert.InRange(shown - here, TimeSpan.Zero, TimeSpan.FromSeconds(30));
         await browser.OpenAsync("services/shop_web?tab=settings");
         await page.GetByText(Markup, new() { Exact = true }).WaitForAsync();
+        await page.GetByText("javascript:document.title='ran'", new() { Exact = true }).First.ClickAsync();
+        Assert.Equal(0, await page.Locator("a[href^=javascript], main svg[onload]").CountAsync());
+
+        // What a registry answers.
+        var refused = await cluster.Server.Api.DeployAsync("pulled", "services: {app: {image: '127.0.0.1:5000/app:1'}}", Ct);
+        await browser.OpenAsync($"deployments/{refused.DeploymentId}");
+        await page.GetByText(Markup).First.WaitForAsync();
+        (await cluster.GantryAsync(Ct, "stack", "rm", "pulled", "registry", "--yes")).Expect(0);
 
         // A label, and the name of a token, which its event repeats.
         (await cluster.GantryAsync(Ct, "node", "update", "m1", "--label-add", $"markup={Markup}")).Expect(0);
@@ -82,18 +105,36 @@ public sealed class PageTroubleTests
         await page.GetByText("Nothing: this is what runs already.").WaitForAsync();
         Assert.Contains("replicas: 2", await page.GetByLabel("Compose file").InputValueAsync(), StringComparison.Ordinal);
 
+        // The same before the page has heard of it: the deploy is refused, and the text stays.
+        await page.GetByLabel("Compose file").FillAsync(Compose.Replace("sleep 1;", "sleep 3;", StringComparison.Ordinal));
+        await page.RouteAsync("**/v1/stacks/shop", DeployFirstAsync, new() { Times = 1 });
+        await Button("Deploy 1 change").ClickAsync();
+        await page.GetByText("Nothing was deployed: shop has changed").WaitForAsync();
+        await Button("Keep mine, and plan again").ClickAsync();
+        await Button("Keep mine, and plan again").WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        Assert.Contains("sleep 3", await page.GetByLabel("Compose file").InputValueAsync(), StringComparison.Ordinal);
+        Assert.Equal(3, (await cluster.Server.Api.StacksAsync(Ct)).Items.Single(s => s.Name == "shop").Revision);
+
         // A page that is open for days: it says when the server is away, goes on when it is back, and offers the page of a newer one.
-        await browser.OpenAsync("services/shop_web");
-        await page.GetByText("2 / 2").WaitForAsync();
+        await browser.OpenAsync("services/shop_web?tab=logs");
+        await page.GetByText("3 / 3").WaitForAsync();
         var system = await page.EvaluateAsync<string>("fetch('/v1/system').then(answer => answer.text())");
         await cluster.Server.TerminateAsync(Ct);
         await page.GetByText("The server does not answer").First.WaitForAsync();
         await page.RouteAsync("**/v1/system", route => route.FulfillAsync(new() { ContentType = "application/json", Body = system.Replace("\"version\":\"", "\"version\":\"9", StringComparison.Ordinal) }));
         await cluster.Server.StartAgainAsync(Ct);
         await page.GetByRole(AriaRole.Link, new() { Name = "Load this page again" }).WaitForAsync();
-        await cluster.Server.Api.DeployAsync("shop", Compose, Ct);
+        await cluster.Server.Api.DeployAsync("shop", Compose.Replace("while :", "echo after the restart; while :", StringComparison.Ordinal), Ct);
         await page.GetByText("1 / 1").WaitForAsync();
+        await page.GetByLabel("Search in these lines").FillAsync("after the");
+        await page.Locator(".log-line").GetByText("after the restart").First.WaitForAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
+
+        async Task DeployFirstAsync(IRoute route)
+        {
+            await cluster.Server.Api.DeployAsync("shop", Compose.Replace("    environment:", "    deploy: {replicas: 3}\n    environment:", StringComparison.Ordinal), Ct);
+            await route.ContinueAsync();
+        }
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
     }

@@ -102,6 +102,32 @@ public sealed class ImageTransferTests : IAsyncLifetime
         static bool HasFailed(TaskItem task) => task.State is "failed" or "rejected";
     }
 
+    [Fact]
+    public async Task A_deployers_image_runs_on_all_nodes_but_gets_its_name_there_only_with_a_rule()
+    {
+        var laptop = Cluster.Lab.Machines[3];
+        var deployer = await Cluster.Server.DeployerAsync(Ct);
+        deployer["DOCKER_HOST"] = $"unix://{laptop.Engine.SocketPath}";
+        await File.WriteAllTextAsync(ComposeFile, OnePerNode, Ct);
+        var own = await CommitAsync(laptop, "own");
+
+        (await deployer.RunAsync(Ct, "deploy", "shop", "-f", ComposeFile, "--yes")).Expect(0);
+        Assert.Equal([own, own, own], await RunningAsync());
+        Assert.Contains("already up to date", (await deployer.RunAsync(Ct, "deploy", "shop", "-f", ComposeFile, "--yes")).Expect(0).Output, StringComparison.Ordinal);
+        foreach (var machine in Cluster.Lab.Machines.Take(3))
+            Assert.Empty(await machine.Engine.DockerAsync(Ct, "images", "-q", Image));
+
+        var node = Cluster.Lab.Machines[1];
+        var theirs = await CommitAsync(node, "theirs");
+        Assert.Contains("--allow-add 'image.name=shop/web'", (await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors, StringComparison.Ordinal);
+        Assert.Equal(theirs, await NamedAsync());
+        (await Cluster.GantryAsync(Ct, "user", "update", "ci", "--allow-add", "image.name=shop/web")).Expect(0);
+        Assert.Empty((await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors);
+        Assert.Equal(own, await NamedAsync());
+
+        async Task<string> NamedAsync() => (await node.Engine.DockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
+    }
+
     /// <summary>Makes an image that only this machine has, and returns its id.</summary>
     private static async Task<string> CommitAsync(LabMachine machine, string label)
     {

@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Net.Quic;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Ingress;
@@ -124,18 +122,14 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task Commands_show_pause_and_check_the_routes_and_requests_are_logged_and_counted()
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var (request, names) = (new CertificateRequest($"CN={_stack}.test", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
-        names.AddDnsName($"{_stack}.test");
-        request.CertificateExtensions.Add(names.Build());
-        using var bought = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(30));
-        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "cert.pem"), bought.ExportCertificatePem(), Ct);
-        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "key.pem"), key.ExportPkcs8PrivateKeyPem(), Ct);
+        var (bought, key) = SecureClient.SelfSigned($"{_stack}.test");
+        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "cert.pem"), bought, Ct);
+        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "key.pem"), key, Ct);
         (await RunAsync("certificate", "create", _stack, "--cert", "cert.pem", "--key", "key.pem")).Expect(0);
         (await DeployAsync("v1", $"tls: {_stack}, plain_http: serve, health: {{path: /}}, ")).Expect(0);
-        await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", bought.ExportCertificatePem(), Ct) == "v1", Eventually.Patience, "HTTPS answers", Ct);
+        await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", bought, Ct) == "v1", Eventually.Patience, "HTTPS answers", Ct);
 
-        Assert.Equal(1, (await HostTool.TryRunAsync(Ct, "grep", "-rlaF", key.ExportPkcs8PrivateKeyPem().Split('\n')[2], shared.Process.DataDirectory)).ExitCode);
+        Assert.Equal(1, (await HostTool.TryRunAsync(Ct, "grep", "-rlaF", key.Split('\n')[2], shared.Process.DataDirectory)).ExitCode);
         Assert.Contains("here", (await RunAsync("ingress", "ls")).Expect(0).Output, StringComparison.Ordinal);
         Assert.Contains($"{_stack}.test", (await RunAsync("ingress", "routes")).Expect(0).Output, StringComparison.Ordinal);
         Assert.Contains($"{_stack}.test", (await RunAsync("ingress", "certs")).Expect(0).Output, StringComparison.Ordinal);

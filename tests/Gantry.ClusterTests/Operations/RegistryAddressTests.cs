@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
-using Gantry.Client;
+using System.Text;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -23,14 +23,10 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         program.Start();
         var port = ((IPEndPoint)program.LocalEndpoint).Port;
         var admin = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
-        (await admin.RunAsync(Ct, "user", "create", "ci", "--role", "deployer", "--no-password")).Expect(0);
-        var token = (await admin.RunAsync(Ct, "token", "create", "ci", "--user", "ci")).Expect(0).Output.Trim();
-        var authority = Path.Combine(server.Folder, "ca.pem");
-        await File.WriteAllTextAsync(authority, new CliContextFile(server.ConfigPath).Load().Contexts.Single().CertificateAuthority, Ct);
-        var deployer = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = server.Https.ToString().TrimEnd('/'), ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = token };
+        var deployer = await server.DeployerAsync(Ct);
         var compose = Path.Combine(server.Folder, "compose.yaml");
 
-        // The node's own check lets the machine's name pass. It stands for a registry that redirects, or whose name changes its address.
+        // The node's own check lets the machine's name pass.
         foreach (var host in (string[])["127.0.0.1", "0.0.0.0", "2130706433", "0x7f000001", "localhost", Dns.GetHostName()])
             Assert.Contains($"--allow-add 'image.registry={host}:{port}'", (await PlanAsync(deployer, host)).Errors, StringComparison.Ordinal);
         Assert.False(program.Pending());
@@ -73,5 +69,38 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         files.Delete(recursive: true);
 
         async Task<string> LoginAsync(string name) => (await command.RunAsync(Ct, "registry", "login", $"{name}:5000", "-u", "ana", "--password-stdin")).Errors;
+    }
+
+    [Fact]
+    public async Task A_deployers_registry_is_never_asked_so_it_can_neither_redirect_the_engine_nor_change_its_address()
+    {
+        await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath), Ct);
+        await server.UntilItsNodeIsReadyAsync(Ct);
+        using var program = new TcpListener(IPAddress.Loopback, 0);
+        using var registry = TcpListener.Create(0);
+        program.Start();
+        registry.Start();
+        var compose = Path.Combine(server.Folder, "compose.yaml");
+        await File.WriteAllTextAsync(compose, $"services: {{web: {{image: '{Dns.GetHostName()}:{((IPEndPoint)registry.LocalEndpoint).Port}/app:1'}}}}", Ct);
+        string[] plan = ["deploy", "asked", "-f", compose, "--dry-run", "--resolve-image", "always"];
+
+        Assert.NotEqual(0, (await (await server.DeployerAsync(Ct)).RunAsync(Ct, plan)).ExitCode);
+        Assert.False(registry.Pending() || program.Pending());
+
+        // That is what the rule is for: the engine follows a registry that an operator has named.
+        await File.WriteAllTextAsync(compose, (await File.ReadAllTextAsync(compose, Ct)).Replace(Dns.GetHostName(), "127.0.0.1", StringComparison.Ordinal), Ct);
+        var allowed = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" }.RunAsync(Ct, plan);
+        var followed = program.AcceptSocketAsync(Ct).AsTask();
+        while (await Task.WhenAny(registry.AcceptSocketAsync(Ct).AsTask(), followed).WaitAsync(Eventually.Patience, Ct) is var next && next != followed)
+        {
+            using var asking = await next;
+            await asking.ReceiveAsync(new byte[8192], Ct);
+            await asking.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 307 Temporary Redirect\r\nLocation: http://{program.LocalEndpoint}/\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"), Ct);
+        }
+
+        registry.Stop();
+        program.Stop();
+        (await followed).Dispose();
+        await allowed;
     }
 }

@@ -77,6 +77,9 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         Assert.Equal("here", (await person.RunAsync(ct, "node", "ls", "-o", "name")).Expect(0).Output.Trim());
         (await person.RunAsync(ct, "node", "drain", "here")).Expect(Unauthorised);
 
+        (await new GantryCommand(home) { Input = $"{password}another-long-password\n" }.RunAsync(ct, "user", "password", "--password-stdin")).Expect(0);
+        (await typing.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", ca.Fingerprint)).Expect(Unauthorised);
+
         (await person.RunAsync(ct, "logout")).Expect(0);
         (await person.RunAsync(ct, "node", "ls")).Expect(Unauthorised);
     }

@@ -6,7 +6,7 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>What the server said to a change.</summary>
 /// <param name="Change">Null when it refused.</param>
 /// <param name="Problem">Null when it did not.</param>
-internal sealed record ChangeResult(HttpStatusCode Status, ChangeResponse? Change, ApiProblem? Problem)
+internal sealed record ChangeResult(HttpStatusCode Status, StackChangeResponse? Change, ApiProblem? Problem)
 {
     public string? ContentType { get; init; }
 

@@ -13,6 +13,8 @@ internal sealed class ForeignThings : IAsyncDisposable
     /// <summary>The container's.</summary>
     public string Id { get; private init; } = "";
 
+    public (string Container, string Volume, string Network) Names => (_scope.Name("foreign"), _scope.Name("data"), _scope.Name("net"));
+
     /// <summary>Where a machine was off, its container is so too.</summary>
     public Task StartAgainAsync(CancellationToken ct) => _scope.Engine.Containers.StartAsync(Id, ct);
 

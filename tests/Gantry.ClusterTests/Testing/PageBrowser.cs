@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using Deque.AxeCore.Commons;
+using Gantry.Commands;
+using Gantry.Output;
 using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Testing;
@@ -35,6 +38,19 @@ internal sealed class PageBrowser : IAsyncDisposable
             .join('; ') || 'the colours are those of the other theme'
         """;
 
+    private const string Collect = """
+        const offered = new Set();
+        const collect = () => {
+            for (const e of document.querySelectorAll('[title^="gantry "], .hint code, .toast-command')) {
+                const command = e.title || e.textContent;
+                if (!offered.has(command) && offered.add(command))
+                    offerCommand(command);
+            }
+        };
+        addEventListener('click', collect, true);
+        setInterval(collect, 200);
+        """;
+
     /// <summary>Far from that of servers, and not by whole hours.</summary>
     private const string Zone = "Asia/Kolkata";
 
@@ -60,8 +76,16 @@ internal sealed class PageBrowser : IAsyncDisposable
     /// <summary>What went wrong in the page itself.</summary>
     public List<string> Errors => _errors;
 
-    /// <summary>The commands that the pages offered as doing the same.</summary>
-    public HashSet<string> Commands { get; } = [];
+    /// <summary>The commands that the pages offered as doing the same, since <see cref="CollectCommandsAsync"/>.</summary>
+    public ConcurrentDictionary<string, bool> Commands { get; } = [];
+
+    /// <summary>What the command line would say against them, one line each.</summary>
+    public IEnumerable<string> CommandProblems =>
+        from command in Commands.Keys
+        let words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..]
+        let environment = CliEnvironment.OfProcess()
+        from error in CommandTree.For(words, environment, () => [RunWorkerCommand.Create(environment)]).Parse(words).Errors
+        select $"{command}: {error.Message}";
 
     /// <summary>Where the pictures of this run are.</summary>
     public static string Pictures { get; } = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "pictures")).FullName;
@@ -78,13 +102,29 @@ internal sealed class PageBrowser : IAsyncDisposable
         return new PageBrowser(playwright, browser, page, folder);
     }
 
-    /// <summary>The first visit of a new cluster, at the address that its machine prints.</summary>
-    public async Task VisitAsync(ServerProcess server, CancellationToken ct)
+    /// <summary>Before the first visit.</summary>
+    public async Task CollectCommandsAsync()
     {
-        var address = await new GantryCommand(server.Folder).RunAsync(ct, "--host", $"unix://{server.SocketPath}", "ui");
-        await GotoAsync(address.Expect(0).Output.Trim());
-        await Page.GetByLabel("User name").WaitForAsync();
+        await Page.ExposeFunctionAsync("offerCommand", (string command) => Commands.TryAdd(command, true));
+        await Page.AddInitScriptAsync(Collect);
     }
+
+    /// <summary>The first visit of a new cluster, at the address that its machine prints.</summary>
+    /// <param name="typed">What a person makes of that address; null: they use it as it is.</param>
+    /// <returns>The address as it was printed.</returns>
+    public async Task<string> VisitAsync(ServerProcess server, CancellationToken ct, Func<string, string>? typed = null)
+    {
+        var address = (await new GantryCommand(server.Folder).RunAsync(ct, "--host", $"unix://{server.SocketPath}", "ui")).Expect(0).Output.Trim();
+        await GotoAsync(typed?.Invoke(address) ?? address);
+        await Page.GetByLabel("User name").WaitForAsync();
+        return address;
+    }
+
+    /// <summary>Waits for the table row that has all these texts.</summary>
+    public Task RowAsync(params string[] texts) => texts.Aggregate(Page.Locator("tbody tr"), (rows, text) => rows.Filter(new() { HasText = text })).First.WaitForAsync();
+
+    /// <summary>Waits until the page has this fact, with a value that matches the pattern.</summary>
+    public Task FactAsync(string name, string pattern) => Page.Locator(".facts div").Filter(new() { HasTextRegex = new($@"^\s*{name}\s*{pattern}") }).First.WaitForAsync();
 
     /// <summary>
     /// Chromium gives up every request when an interface comes or goes on its machine, as each container's does; people are shown a
@@ -143,7 +183,6 @@ internal sealed class PageBrowser : IAsyncDisposable
             problems.AddRange((await Page.EvaluateAsync<string[]>(Check, theme == ColorScheme.Dark)).Select(p => $"{name}, {theme}: {p}"));
         }
 
-        Commands.UnionWith(await Page.EvaluateAsync<string[]>("() => [...document.querySelectorAll('[title^=\"gantry \"]')].map(e => e.title).concat([...document.querySelectorAll('.hint code')].map(e => e.textContent))"));
         await Page.EmulateMediaAsync(new() { ColorScheme = ColorScheme.Light });
         await Page.SetViewportSizeAsync(PhoneWidth, Height);
         await KeepPictureAsync($"{name}-phone");

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Model.Certificates;
 
@@ -7,6 +8,17 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>Asks a server's ingress over HTTPS for hosts that no name server knows.</summary>
 internal static class SecureClient
 {
+    /// <returns>A certificate for the host, valid for a month, and its key, both as PEM.</returns>
+    public static (string Certificate, string Key) SelfSigned(string host)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var (request, names) = (new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
+        names.AddDnsName(host);
+        request.CertificateExtensions.Add(names.Build());
+        using var certificate = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(30));
+        return (certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
+    }
+
     /// <param name="authority">PEM of the only CA that it trusts.</param>
     public static SocketsHttpHandler Trusting(string authority) =>
         new() { UseProxy = false, SslOptions = { CertificateChainPolicy = ClusterCertificateValidator.PolicyOf([X509Certificate2.CreateFromPem(authority)]) } };

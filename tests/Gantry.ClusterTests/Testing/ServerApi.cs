@@ -76,7 +76,7 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         return ChangeAsync(request, ct);
     }
 
-    public async Task<ChangeResponse> DeployAsync(string stack, string compose, CancellationToken ct)
+    public async Task<StackChangeResponse> DeployAsync(string stack, string compose, CancellationToken ct)
     {
         var answer = await TryDeployAsync(stack, compose, ct);
         return answer.Change ?? throw new InvalidOperationException($"Stack {stack} was refused: {Words(answer.Problem)}");
@@ -125,7 +125,7 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         using var response = await _http.SendAsync(request, ct);
         var text = await response.Content.ReadAsStringAsync(ct);
         return response.StatusCode is HttpStatusCode.OK or HttpStatusCode.Accepted
-            ? new ChangeResult(response.StatusCode, JsonSerializer.Deserialize(text, ApiJsonContext.Default.ChangeResponse), null)
+            ? new ChangeResult(response.StatusCode, JsonSerializer.Deserialize(text, ApiJsonContext.Default.StackChangeResponse), null)
             : new ChangeResult(response.StatusCode, null, JsonSerializer.Deserialize(text, ApiJsonContext.Default.ApiProblem))
             {
                 ContentType = response.Content.Headers.ContentType?.MediaType,

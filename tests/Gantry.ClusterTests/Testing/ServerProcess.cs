@@ -1,3 +1,4 @@
+using Gantry.Client;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Api;
 using Gantry.Model.Faults;
@@ -109,6 +110,18 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     /// <returns>The exit code.</returns>
     public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(Patience, ct);
+
+    /// <summary>Creates the user ci with the role deployer.</summary>
+    /// <returns>Their command line, which speaks HTTPS to this server.</returns>
+    public async Task<GantryCommand> DeployerAsync(CancellationToken ct)
+    {
+        var admin = new GantryCommand(Folder) { ["GANTRY_HOST"] = $"unix://{SocketPath}" };
+        (await admin.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password")).Expect(0);
+        var token = (await admin.RunAsync(ct, "token", "create", "ci", "--user", "ci")).Expect(0).Output.Trim();
+        var authority = Path.Combine(Folder, "ca.pem");
+        await File.WriteAllTextAsync(authority, new CliContextFile(ConfigPath).Load().Contexts.Single().CertificateAuthority, ct);
+        return new GantryCommand(Folder) { Host = _place.Host, ["GANTRY_HOST"] = $"https://{_place.ApiListen ?? Https.Authority}", ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = token };
+    }
 
     /// <returns>Null while it does not answer.</returns>
     public async Task<ServerStatus?> TrySystemAsync(CancellationToken ct)

@@ -147,6 +147,36 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
         Assert.DoesNotContain("hunter2", login.ToString());
     }
 
+    [Fact]
+    public async Task An_archive_brings_its_image_but_not_the_names_in_it()
+    {
+        var repository = _scope.Name("image");
+        await using (var tar = await BusyboxTar.CreateAsync(Ct))
+            await Images.ImportAsync(tar, repository, "v1", [$"ENV OF={repository}"], Ct);
+        var id = (await Images.InspectAsync($"{repository}:v1", Ct)).Id;
+        using var archive = new MemoryStream();
+        await using (var saved = await Images.SaveAsync($"{repository}:v1", Ct))
+            await saved.CopyToAsync(archive, Ct);
+        await Images.RemoveAsync($"{repository}:v1", force: false, Ct);
+        archive.Position = 0;
+
+        var loaded = await Images.InspectAsync(await Images.LoadAsync(archive, Ct), Ct);
+        await Images.RemoveAsync(loaded.Id, force: true, Ct);
+
+        Assert.Equal(id, loaded.Id);
+        Assert.Empty(loaded.RepoTags);
+    }
+
+    [Fact]
+    public async Task What_is_no_archive_is_refused()
+    {
+        using var text = new MemoryStream([.. Enumerable.Repeat((byte)'x', 2000)]);
+
+        var refused = await Assert.ThrowsAsync<EngineException>(() => Images.LoadAsync(text, Ct));
+
+        Assert.Equal(EngineFailureReason.Refused, refused.Failure);
+    }
+
     public ValueTask DisposeAsync() => _scope.DisposeAsync();
 
     private async Task PullAsync(string image, EngineRegistryAuth? login)

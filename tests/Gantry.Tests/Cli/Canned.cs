@@ -43,7 +43,7 @@ internal static class Canned
 
     public static ListResponse<T> List<T>(params T[] items) => new(items, "1.7");
 
-    public static ChangeResponse Answer(params PlannedServiceChange[] services) => new(
+    public static StackChangeResponse Answer(params PlannedServiceChange[] services) => new(
         services.Length == 0 ? null : Deployment, "1.7", new StackChangePlan("shop", 0, services, [], []), []);
 
     public static PlannedServiceChange Change(PlannedChangeType kind, string name = "web") => new(name, kind, [], []);

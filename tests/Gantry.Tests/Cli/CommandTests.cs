@@ -144,12 +144,12 @@ public sealed class CommandTests
     public async Task The_form_that_is_asked_for_is_all_that_is_printed(string line, string begin)
     {
         await using var server = new ScriptedServer();
-        server.Json("POST /v1/services/web/scale", Canned.Answer(), ApiJsonContext.Default.ChangeResponse)
-            .Json("POST /v1/services/web/restart", Canned.Answer(), ApiJsonContext.Default.ChangeResponse)
+        server.Json("POST /v1/services/web/scale", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse)
+            .Json("POST /v1/services/web/restart", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse)
             .Json("GET /v1/system", new ServerStatus("1.2.3", "c", "node-1", "1.7", Canned.Now, "20.10", "sqlite", []), ApiJsonContext.Default.ServerStatus)
             .Json("GET /v1/services/web/explanation", new Explanation("shop_web", "running", "All is well.", [], [], [], null), ApiJsonContext.Default.Explanation)
             .Json("GET /v1/cluster", new ClusterItem("c1", Gantry.Model.Services.SchedulingStrategy.Spread, "10.0.0.0/8", 1, [], Canned.Now), ApiJsonContext.Default.ClusterItem)
-            .Json("PUT /v1/stacks/shop?dryRun=true", Canned.Answer(), ApiJsonContext.Default.ChangeResponse);
+            .Json("PUT /v1/stacks/shop?dryRun=true", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse);
         await server.WriteComposeAsync();
 
         var result = await new CliRun(server).RunAsync(line.Split(' '));
@@ -163,7 +163,7 @@ public sealed class CommandTests
     public async Task A_stack_that_is_stopped_already_is_not_called_up_to_date()
     {
         await using var server = new ScriptedServer();
-        server.Json("POST /v1/stacks/shop/stop", Canned.Answer() with { Warnings = ["Stack 'shop' is already stopped."] }, ApiJsonContext.Default.ChangeResponse);
+        server.Json("POST /v1/stacks/shop/stop", Canned.Answer() with { Warnings = ["Stack 'shop' is already stopped."] }, ApiJsonContext.Default.StackChangeResponse);
 
         var result = await new CliRun(server).RunAsync("stack", "stop", "shop");
 

@@ -14,7 +14,7 @@ public sealed class ConfirmationTests
     {
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
-        server.Json(call, Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with { Warnings = ["web is down meanwhile"] }, ApiJsonContext.Default.ChangeResponse);
+        server.Json(call, Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with { Warnings = ["web is down meanwhile"] }, ApiJsonContext.Default.StackChangeResponse);
 
         var result = await new CliRun(server) { IsTerminal = true, Input = "n\n", ["NO_COLOR"] = "1" }.RunAsync(line.Split(' '));
 
@@ -27,8 +27,8 @@ public sealed class ConfirmationTests
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
         var seen = Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with { Warnings = ["web is down meanwhile"] };
-        server.Json($"{Put}?dryRun=true", seen, ApiJsonContext.Default.ChangeResponse)
-            .Json(Put, seen with { Warnings = [.. seen.Warnings, "db is down too"] }, ApiJsonContext.Default.ChangeResponse);
+        server.Json($"{Put}?dryRun=true", seen, ApiJsonContext.Default.StackChangeResponse)
+            .Json(Put, seen with { Warnings = [.. seen.Warnings, "db is down too"] }, ApiJsonContext.Default.StackChangeResponse);
 
         var result = await new CliRun(server) { IsTerminal = true, Input = "y\n", ["NO_COLOR"] = "1" }.RunAsync("deploy", "shop", "--detach");
 
@@ -39,8 +39,8 @@ public sealed class ConfirmationTests
     public async Task Removing_a_stack_without_a_terminal_needs_yes()
     {
         await using var server = new ScriptedServer();
-        server.Json("DELETE /v1/stacks/shop?dryRun=true", Canned.Answer(Canned.Change(PlannedChangeType.Remove)), ApiJsonContext.Default.ChangeResponse)
-            .Json("DELETE /v1/stacks/shop?volumes=true", Canned.Answer(Canned.Change(PlannedChangeType.Remove)), ApiJsonContext.Default.ChangeResponse);
+        server.Json("DELETE /v1/stacks/shop?dryRun=true", Canned.Answer(Canned.Change(PlannedChangeType.Remove)), ApiJsonContext.Default.StackChangeResponse)
+            .Json("DELETE /v1/stacks/shop?volumes=true", Canned.Answer(Canned.Change(PlannedChangeType.Remove)), ApiJsonContext.Default.StackChangeResponse);
         var run = new CliRun(server);
 
         var refused = await run.RunAsync("stack", "rm", "shop");
@@ -57,7 +57,7 @@ public sealed class ConfirmationTests
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
         var seen = Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with { Warnings = ["a.yaml:1:3: not so\n  1 | a: b\n    |    ^\e[2J"] };
-        server.Json($"{Put}?dryRun=true", seen, ApiJsonContext.Default.ChangeResponse).Json(Put, seen, ApiJsonContext.Default.ChangeResponse);
+        server.Json($"{Put}?dryRun=true", seen, ApiJsonContext.Default.StackChangeResponse).Json(Put, seen, ApiJsonContext.Default.StackChangeResponse);
 
         var asked = await new CliRun(server) { IsTerminal = true, Input = "n\n", ["NO_COLOR"] = "1" }.RunAsync("deploy", "shop");
         var told = await new CliRun(server).RunAsync("deploy", "shop", "--yes", "--detach");

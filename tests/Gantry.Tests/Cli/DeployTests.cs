@@ -225,7 +225,7 @@ public sealed class DeployTests
             ],
             [new("shop_default", PlannedChangeType.Create)],
             [new("shop_data", PlannedChangeType.None, "used as it is: it was there before"), new("shop_other", PlannedChangeType.None)]);
-        server.Json(DryRun, new ChangeResponse(null, "1.7", plan, ["web has one replica and a volume: it is down while it is replaced"]), ApiJsonContext.Default.ChangeResponse);
+        server.Json(DryRun, new StackChangeResponse(null, "1.7", plan, ["web has one replica and a volume: it is down while it is replaced"]), ApiJsonContext.Default.StackChangeResponse);
 
         var result = await new CliRun(server).RunAsync("plan", "shop", "--detailed-exitcode");
 
@@ -256,8 +256,8 @@ public sealed class DeployTests
     {
         var server = new ScriptedServer();
         await server.WriteComposeAsync();
-        return server.Json(DryRun, Canned.Answer(changes), ApiJsonContext.Default.ChangeResponse)
-            .Json(Put, Canned.Answer(changes), ApiJsonContext.Default.ChangeResponse);
+        return server.Json(DryRun, Canned.Answer(changes), ApiJsonContext.Default.StackChangeResponse)
+            .Json(Put, Canned.Answer(changes), ApiJsonContext.Default.StackChangeResponse);
     }
 
     private static async Task OneEventAndSilence(ReceivedRequest request, Stream stream, CancellationToken ct)

@@ -57,8 +57,8 @@ public sealed partial class ExitCodeTableTests
         await WriteAsync("compose.yaml", "services: {web: {image: busybox}}");
         await WriteAsync("bad.yaml", "services: {web: {imag: busybox}}");
         await WriteAsync("data/state.db", "This is no store.");
-        server.Json("POST /v1/services/web/restart", Canned.Answer(), ApiJsonContext.Default.ChangeResponse)
-            .Json("PUT /v1/stacks/shop?dryRun=true", Canned.Answer(Canned.Change(PlannedChangeType.Create)), ApiJsonContext.Default.ChangeResponse)
+        server.Json("POST /v1/services/web/restart", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse)
+            .Json("PUT /v1/stacks/shop?dryRun=true", Canned.Answer(Canned.Change(PlannedChangeType.Create)), ApiJsonContext.Default.StackChangeResponse)
             .Problem("GET /v1/system", 500, "internal", "It is unwell.")
             .Problem("POST /v1/services/busy/restart", 409, "conflict", "Somebody else changes it.")
             .Problem("POST /v1/services/forbidden/restart", 403, "forbidden", "This token only reads.");

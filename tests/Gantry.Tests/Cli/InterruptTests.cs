@@ -34,7 +34,7 @@ public sealed class InterruptTests
     {
         using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         await using var server = await ServerAsync();
-        server.Json("POST /v1/services/web/restart", Canned.Answer(Canned.Change(PlannedChangeType.Replace)), ApiJsonContext.Default.ChangeResponse)
+        server.Json("POST /v1/services/web/restart", Canned.Answer(Canned.Change(PlannedChangeType.Replace)), ApiJsonContext.Default.StackChangeResponse)
             .On($"GET /v1/deployments/{Canned.Deployment}", (_, _, ct) => InterruptAsync(interrupt, ct));
 
         var result = await new CliRun(server).RunAsync(interrupt.Token, "service", "restart", "web", "db");

@@ -102,7 +102,7 @@ public sealed class ParsingTests
     public async Task Service_update_sends_what_was_given_and_nothing_else()
     {
         await using var server = new ScriptedServer();
-        server.Json("POST /v1/services/web/update", Canned.Answer(), ApiJsonContext.Default.ChangeResponse);
+        server.Json("POST /v1/services/web/update", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse);
         var run = new CliRun(server) { ["TOKEN"] = "secret" };
 
         await run.RunAsync("service", "update", "web", "--image", "nginx:2", "--env-add", "A=b=c", "--env-add", "TOKEN", "--env-rm", "OLD");
@@ -126,6 +126,6 @@ public sealed class ParsingTests
     {
         var server = new ScriptedServer();
         await File.WriteAllTextAsync(Path.Combine(server.Folder, "c.yaml"), "services: {web: {image: busybox}}", TestContext.Current.CancellationToken);
-        return server.Json($"PUT /v1/stacks/shop{query}", Canned.Answer(), ApiJsonContext.Default.ChangeResponse);
+        return server.Json($"PUT /v1/stacks/shop{query}", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse);
     }
 }

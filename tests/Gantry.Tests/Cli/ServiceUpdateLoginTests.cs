@@ -46,7 +46,7 @@ public sealed class ServiceUpdateLoginTests
         var auths = string.Join(',', registries.Select(r => $"\"{r}\":{{\"auth\":\"{auth}\"}}"));
         await File.WriteAllTextAsync(path, $"{{\"auths\":{{{auths}}}}}", TestContext.Current.CancellationToken);
         return server.Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
-            .Json("POST /v1/services/web/update", Canned.Answer(), ApiJsonContext.Default.ChangeResponse);
+            .Json("POST /v1/services/web/update", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse);
     }
 
     private static JsonElement LoginsIn(ScriptedServer server)

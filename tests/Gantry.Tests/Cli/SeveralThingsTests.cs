@@ -25,7 +25,7 @@ public sealed class SeveralThingsTests
             if (call.StartsWith("GET", StringComparison.Ordinal))
                 server.Json(text, Canned.Service(name), ApiJsonContext.Default.ServiceItem);
             else
-                server.Json(text, Canned.Answer(), ApiJsonContext.Default.ChangeResponse);
+                server.Json(text, Canned.Answer(), ApiJsonContext.Default.StackChangeResponse);
         }
 
         server.Problem(string.Format(null, call, "b"), 404, "not_found", Missing);

@@ -170,6 +170,27 @@ public sealed class NameTableTests
         Assert.Equal(expected, Text(table.ViewOf(InShop)!.Find(name)));
     }
 
+    /// <summary>S26: a stack on a shared network has aliases for the names of another one, and for the manager.</summary>
+    [Theory]
+    [InlineData("10.2.0.9", "db", "10.2.0.3")]
+    [InlineData("10.2.0.9", "blog_db", "10.2.0.3")]
+    [InlineData("10.2.0.9", "db.blog", "10.2.0.3")]
+    [InlineData("10.2.0.9", "db.blog.gantry.internal", "10.2.0.3")]
+    [InlineData("10.2.0.10", "manager", null)]
+    [InlineData("127.0.0.1", "manager", null)]
+    [InlineData("127.0.0.1", "blog_db", "10.2.0.3")]
+    public void An_alias_takes_no_name_from_another_stack_or_from_the_node(string client, string name, string? expected)
+    {
+        var table = new NameTable(
+            [
+                new DnsNetwork("proxy", IPNetwork.Parse("10.1.0.0/25"), [new DnsServiceEntry("shop", "web", ["db", "blog_db", "db.blog", "db.blog.gantry.internal", "manager"], [Replica("1", "10.1.0.2")])]),
+                new DnsNetwork("blog_default", IPNetwork.Parse("10.2.0.0/25"), [new DnsServiceEntry("blog", "db", [], [Replica("1", "10.2.0.3")])]),
+            ],
+            [new DnsClientContainer([InBlog], ["proxy", "blog_default"]) { Stack = "blog" }]);
+
+        Assert.Equal(expected, Text(table.ViewOf(IPAddress.Parse(client))!.Find(name)));
+    }
+
     private static string? Find(IPAddress source, string name) => Text(Shop().ViewOf(source)!.Find(name));
 
     private static string? Text(IReadOnlyList<NameTarget>? targets) =>

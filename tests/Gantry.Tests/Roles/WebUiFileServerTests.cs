@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Gantry.Roles;
 using Microsoft.AspNetCore.Http;
 
@@ -26,5 +27,28 @@ public sealed class WebUiFileServerTests
         Assert.StartsWith("text/html", http.Response.ContentType, StringComparison.Ordinal);
         Assert.Equal("nosniff", headers.XContentTypeOptions);
         Assert.False(headers.ContainsKey("Access-Control-Allow-Origin"));
+    }
+
+    [Fact]
+    public async Task The_frame_shows_at_once_and_files_travel_compressed_and_only_once()
+    {
+        var shell = Encoding.UTF8.GetString(((MemoryStream)(await GetAsync("/")).Body).ToArray());
+        Assert.Contains("<nav class=\"rail\">", shell, StringComparison.Ordinal);
+
+        var (plain, compressed) = (await GetAsync("/app.css"), await GetAsync("/app.css", h => h.AcceptEncoding = "gzip, br"));
+        Assert.Equal("br", compressed.Headers.ContentEncoding);
+        Assert.InRange(compressed.Body.Length, 1, plain.Body.Length / 2);
+        Assert.Equal(StatusCodes.Status304NotModified, (await GetAsync("/app.css", h => h.IfNoneMatch = plain.Headers.ETag)).StatusCode);
+
+        var runtime = typeof(WebUiFileServer).Assembly.GetManifestResourceNames().First(n => n.EndsWith(".wasm.br", StringComparison.Ordinal));
+        Assert.Contains("immutable", $"{(await GetAsync(runtime["page".Length..^".br".Length])).Headers.CacheControl}", StringComparison.Ordinal);
+
+        static async Task<HttpResponse> GetAsync(string path, Action<IHeaderDictionary>? ask = null)
+        {
+            var http = new DefaultHttpContext { Request = { Method = "GET", Path = path }, Response = { Body = new MemoryStream() }, Connection = { LocalIpAddress = IPAddress.Loopback } };
+            ask?.Invoke(http.Request.Headers);
+            await WebUiFileServer.InvokeAsync(http, _ => throw new InvalidOperationException($"{path} is not served."));
+            return http.Response;
+        }
     }
 }

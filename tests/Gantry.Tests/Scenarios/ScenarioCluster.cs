@@ -330,7 +330,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     }
 
     private string Nodes() => string.Concat(_store.Current.Nodes.OrderBy(n => n.Name, StringComparer.Ordinal)
-        .Select(n => $"{n.Name} {n.State.ToString().ToLowerInvariant()}{(DiskPressureDetector.ProblemOf(n) is { } problem ? $": {problem}" : "")}\n"));
+        .Select(n => $"{n.Name} {n.State.ToString().ToLowerInvariant()}{(NodeDiskPressureDetector.ProblemOf(n) is { } problem ? $": {problem}" : "")}\n"));
 
     private string Tasks()
     {

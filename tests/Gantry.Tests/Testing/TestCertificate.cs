@@ -6,7 +6,7 @@ namespace Gantry.Tests.Testing;
 /// <summary>Self-signed certificates with their keys.</summary>
 internal static class TestCertificate
 {
-    public static Gantry.Model.Api.StoreCertificateRequest For(string host, int days = 30)
+    public static Gantry.Model.Api.PutCertificateRequest For(string host, int days = 30)
     {
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var names = new SubjectAlternativeNameBuilder();
@@ -15,6 +15,6 @@ internal static class TestCertificate
         request.CertificateExtensions.Add(names.Build());
         var now = TimeProvider.System.GetUtcNow();
         using var made = request.CreateSelfSigned(now.AddDays(-60), now.AddDays(days));
-        return new Gantry.Model.Api.StoreCertificateRequest(made.ExportCertificatePem(), pair.ExportPkcs8PrivateKeyPem());
+        return new Gantry.Model.Api.PutCertificateRequest(made.ExportCertificatePem(), pair.ExportPkcs8PrivateKeyPem());
     }
 }

@@ -53,7 +53,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     {
         Assert.Null(await RestoreAsync(await SealedAsync("a")));
         var (near, far) = DuplexStream.CreatePair();
-        var restoring = _worker.Node.VolumeContents.ReceiveAsync(Volume, isForced: false, far, Ct);
+        var restoring = _worker.Node.VolumeContents.ReceiveAsync(Volume, isForced: false, mustBePlain: false, far, Ct);
         await new ChunkedStreamWriter(near).WriteAsync((await SealedAsync("b")).AsMemory(0, 700), Ct);
         await near.DisposeAsync();
 
@@ -79,7 +79,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
         List<string> next = [];
         using var stream = new WatchedStream(onEnd: async () => next = await SavedAsync());
 
-        await _worker.Node.VolumeContents.SendAsync(Volume, isPaused: false, stream, Ct);
+        await _worker.Node.VolumeContents.SendAsync(Volume, isPaused: false, mustBePlain: false, stream, Ct);
 
         Assert.Equal(["volume/", "volume/a"], next);
     }
@@ -98,7 +98,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
                 throw new IOException("The reader has left.");
         });
 
-        var failure = await Record.ExceptionAsync(() => _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, stream, Ct));
+        var failure = await Record.ExceptionAsync(() => _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, mustBePlain: false, stream, Ct));
 
         Assert.Equal(readerLeaves, failure is not null);
         Assert.True(wasPaused);
@@ -111,7 +111,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
         var db = await RunUserAsync();
         _worker.Engine.Gate.Fault = call => call.Operation == "resume container" ? SimulatedErrorFactory.ServerError(call, "the worker is killed here") : null;
         using var stream = new WatchedStream();
-        await Assert.ThrowsAsync<WorkerConnectionException>(() => _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, stream, Ct));
+        await Assert.ThrowsAsync<WorkerConnectionException>(() => _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, mustBePlain: false, stream, Ct));
         Assert.True(await IsPausedAsync(db));
         _worker.Engine.Gate.Fault = _ => null;
 
@@ -119,6 +119,21 @@ public sealed class VolumeContentTests : IAsyncDisposable
 
         Assert.False(await IsPausedAsync(db));
         Assert.Single(await _worker.Engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct));
+    }
+
+    [Fact]
+    public async Task A_volume_of_somebody_else_is_neither_read_nor_written_for_a_deployer()
+    {
+        await _worker.Engine.Volumes.CreateAsync(new Gantry.Worker.Docker.Wire.CreateVolumeRequest(Volume), Ct);
+        Assert.Null(await RestoreAsync(await SealedAsync("a")));
+        var (near, far) = DuplexStream.CreatePair();
+
+        var sending = _worker.Node.VolumeContents.SendAsync(Volume, isPaused: false, mustBePlain: true, far, Ct);
+
+        Assert.NotNull((await near.ReadMessageAsync<VolumeOperationResult>(Ct)).Problem);
+        await sending;
+        Assert.NotNull(await RestoreAsync(await SealedAsync("b"), mustBePlain: true));
+        Assert.Equal(["volume/", "volume/a"], await SavedAsync());
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
@@ -154,10 +169,10 @@ public sealed class VolumeContentTests : IAsyncDisposable
     }
 
     /// <returns>The problem, if any.</returns>
-    private async Task<string?> RestoreAsync(byte[] archive, bool isForced = false)
+    private async Task<string?> RestoreAsync(byte[] archive, bool isForced = false, bool mustBePlain = false)
     {
         var (near, far) = DuplexStream.CreatePair();
-        var restoring = _worker.Node.VolumeContents.ReceiveAsync(Volume, isForced, far, Ct);
+        var restoring = _worker.Node.VolumeContents.ReceiveAsync(Volume, isForced, mustBePlain, far, Ct);
         var blocks = new ChunkedStreamWriter(near);
         await blocks.WriteAsync(archive, Ct);
         await blocks.EndAsync(Ct);
@@ -170,7 +185,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     private async Task<List<string>> SavedAsync()
     {
         var (near, far) = DuplexStream.CreatePair();
-        var sending = _worker.Node.VolumeContents.SendAsync(Volume, isPaused: false, far, Ct);
+        var sending = _worker.Node.VolumeContents.SendAsync(Volume, isPaused: false, mustBePlain: false, far, Ct);
         Assert.Null((await near.ReadMessageAsync<VolumeOperationResult>(Ct)).Problem);
         using var archive = new MemoryStream();
         await VolumeArchiveChecksum.VerifyAsync(new ChunkedStreamReader(near), archive, Ct);

@@ -45,8 +45,8 @@ internal sealed class LinkRig : IAsyncDisposable
     private LinkRig(StateStore store, TimeProvider time, TimeProvider shownTime)
     {
         Store = store;
-        Authority = ClusterCertificateAuthority.Open(KeyStore.In(_folder.FullName), time.GetUtcNow());
-        _admin = AdminToken.Open(KeyStore.In(_folder.FullName));
+        Authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.In(_folder.FullName), time.GetUtcNow());
+        _admin = AdminToken.Open(EncryptionKeyStore.In(_folder.FullName));
         _inbox = new TaskStatusInbox(store, time, NullLogger<TaskStatusInbox>.Instance);
         Sessions = new WorkerSessions(
             store, _inbox, new NodeRecordUpdater(store, time), new NodeHeartbeatTracker(time), Usages, new PendingWorkerStreams(), Logins.GetValueOrDefault, value => value,
@@ -202,10 +202,10 @@ internal sealed class LinkRig : IAsyncDisposable
 
         var streams = new WorkerStreamOpener(Sessions.OpenAsync, _ids);
         var commands = ControlOperations.For(
-            store, _ids, time, new DataKeyCipher(new byte[32]), KeyStore.In(_folder.FullName), streams, Authority, () => Managers, (_, _) => new ComposeReadOutcome.Invalid([]), []);
+            store, _ids, time, new DataKeyCipher(new byte[32]), EncryptionKeyStore.In(_folder.FullName), streams, Authority, () => Managers, (_, _) => new ComposeReadOutcome.Invalid([]), []);
         var system = new ServerRuntimeStatus("1.2.3", "memory", time.GetUtcNow(), () => null, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([]));
         var callers = new RequestAuthenticator(_admin, commands.Credentials, new NodeAuthenticator(Authority, store, time));
-        app.MapControlApi(new ControlApiDependencies(store, commands, streams, system, Authority, Sessions, Usages, new EventIntegrityVerifier(store, EventSealSigner.Open(KeyStore.In(_folder.FullName))), () => Managers, callers.Of, time));
+        app.MapControlApi(new ControlApiDependencies(store, commands, streams, system, Authority, Sessions, Usages, new EventIntegrityVerifier(store, EventSealSigner.Open(EncryptionKeyStore.In(_folder.FullName))), () => Managers, callers.Of, time));
         return app;
     }
 }

@@ -62,7 +62,7 @@ internal sealed class WorkerApiRoutes(
     private void OfNode(ApiRouteTable routes, string method, string name, string summary, Func<HttpContext, NodeId, CancellationToken, Task> answer) =>
         routes.Link(method, $"{Own}/{name}", AccessLevel.Node, summary, async (http, ct) =>
         {
-            var caller = http.Features.GetRequiredFeature<Caller>();
+            var caller = http.Caller;
             var node = caller.Node ?? throw new InvalidOperationException("The caller of a worker route is not a node.");
             if (!quota.Takes(node))
             {
@@ -162,7 +162,7 @@ internal sealed class WorkerApiRoutes(
     private static async Task<T> OwnAsync<T>(HttpContext http, Func<T, NodeId> nodeOf, CancellationToken ct)
     {
         var body = await ReadAsync<T>(http, ct);
-        var node = http.Features.GetRequiredFeature<Caller>().Node;
+        var node = http.Caller.Node;
         if (nodeOf(body) == node)
             return body;
         throw new WorkerConnectionException($"Node {node} sent a request for node {nodeOf(body)}.") { IsRefused = true };

@@ -104,8 +104,8 @@ internal static class OpenApiDocumentBuilder
             if (rule.Request is { } request)
                 yield return new AcceptsMetadata(["application/json"], request);
             yield return new ProducesResponseTypeMetadata(200, rule.Response ?? typeof(void), [rule.ContentType]);
-            if (rule.Response == typeof(ChangeResponse))
-                yield return new ProducesResponseTypeMetadata(202, typeof(ChangeResponse), ["application/json"]);
+            if (rule.Response == typeof(StackChangeResponse))
+                yield return new ProducesResponseTypeMetadata(202, typeof(StackChangeResponse), ["application/json"]);
             foreach (var status in ProblemsOfAnyRoute.Concat(rule.Problems).Order())
                 yield return new ProducesResponseTypeMetadata(status, typeof(ApiProblem), ["application/problem+json"]);
         }

@@ -103,6 +103,7 @@ internal static class ClusterItemMapper
             Mesh = settings.Mesh,
             NodeCertificateLife = settings.NodeCertificateLife,
             ImageRateMbits = settings.ImageRateMbits,
+            RunAsNonRoot = settings.RunAsNonRoot,
         };
     }
 

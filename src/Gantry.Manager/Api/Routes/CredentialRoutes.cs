@@ -7,7 +7,6 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api.Routes;
 
@@ -24,7 +23,7 @@ internal static class CredentialRoutes
             "/v1/me/password",
             new RouteMetadata(AccessLevel.Self, "Changes your own password and ends your sessions.") { Request = typeof(ChangePasswordRequest), Response = typeof(UserItem) },
             async request => new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(UserItemMapper.Of(await logins.ChangePasswordAsync(request)), ApiJsonContext.Default.UserItem)));
-        routes.Read(AccessLevel.Self, StackScopedRoleAccess.None, "/v1/me", "Returns your user name and permissions.", (http, _) => Task.FromResult(UserItemMapper.Of(http.Features.GetRequiredFeature<Caller>())), ApiJsonContext.Default.CallerItem);
+        routes.Read(AccessLevel.Self, StackScopedRoleAccess.None, "/v1/me", "Returns your user name and permissions.", (http, _) => Task.FromResult(UserItemMapper.Of(http.Caller)), ApiJsonContext.Default.CallerItem);
         routes.Answer(
             HttpMethods.Post,
             "/v1/first-user-code",
@@ -35,7 +34,7 @@ internal static class CredentialRoutes
                 return Task.FromResult(new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(new WebUiAccessResponse(api.System.PageAddress(), api.Commands.Credentials.FirstUserCode), ApiJsonContext.Default.WebUiAccessResponse)));
             });
 
-        routes.List(AccessLevel.Self, "/v1/credentials", "Returns your sessions, tokens and access keys. Administrators get those of all users.", http => Credentials(http.Features.GetRequiredFeature<Caller>()), []);
+        routes.List(AccessLevel.Self, "/v1/credentials", "Returns your sessions, tokens and access keys. Administrators get those of all users.", http => Credentials(http.Caller), []);
         routes.Answer(
             HttpMethods.Post,
             "/v1/credentials",

@@ -4,7 +4,6 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api.Routes;
 
@@ -72,7 +71,7 @@ internal static class EventRoutes
         http.QueryText("stack"),
         http.QueryText("service"),
         http.QueryText("type")?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
-        http.Features.GetRequiredFeature<Caller>());
+        http.Caller);
 }
 
 /// <summary>Selects the events that a client wants. Null selects all.</summary>

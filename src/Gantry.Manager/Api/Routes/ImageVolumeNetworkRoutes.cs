@@ -5,7 +5,6 @@ using Gantry.Manager.Control;
 using Gantry.Model.Api;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api.Routes;
 
@@ -25,8 +24,7 @@ internal static class ImageVolumeNetworkRoutes
             async (http, ct) =>
             {
                 var image = http.QueryText("name") ?? throw ApiProblemFactory.InvalidRequest("name is missing.");
-                if (http.Features.GetRequiredFeature<Caller>().RefuseReach(StackHostPrivilegeDetector.OfImage(api.Store.Current, $"image {image}", image)) is { } forbidden)
-                    throw ApiProblemFactory.Forbidden(forbidden.Reason);
+                ApiProblemFactory.ThrowIf(http.Caller.RefuseReach(StackHostPrivilegeDetector.OfImage(api.Store.Current, $"image {image}", image)));
                 var found = await api.Commands.Images.ResolveAsync(image, [], ct);
                 return new ImageTagResolution(found.Digest, found.Problem);
             },
@@ -42,7 +40,7 @@ internal static class ImageVolumeNetworkRoutes
                 Query =
                 [
                     ("id", "ID of the image. If a node already has this image, that node is preferred."),
-                    ("name", "Name and tag that the image gets on the node."),
+                    ("name", "Name and tag that the image gets on the node. Without the role operator or the allow rule image.name it gets none, and the result has a warning."),
                     ("node", "Node that receives the image (default: the one with the most free disk space)."),
                 ],
             },

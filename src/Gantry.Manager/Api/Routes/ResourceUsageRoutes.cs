@@ -6,7 +6,6 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api.Routes;
 
@@ -40,7 +39,7 @@ internal static class ResourceUsageRoutes
             StackScopedRoleAccess.Filtered,
             "/v1/usage/services",
             "Returns the resource usage of every service in the last ten seconds, and its CPU usage in the last hour.",
-            (http, _) => Task.FromResult(OfServices(api, http.Features.GetRequiredFeature<Caller>())),
+            (http, _) => Task.FromResult(OfServices(api, http.Caller)),
             ApiJsonContext.Default.ListResponseServiceResourceUsage);
         routes.Read(
             AccessLevel.Read,
@@ -70,7 +69,7 @@ internal static class ResourceUsageRoutes
 
     private static async Task<ListResponse<TaskResourceUsage>> OfTasksAsync(ControlApiDependencies api, HttpContext http, CancellationToken ct)
     {
-        var (state, caller) = (api.Store.Current, http.Features.GetRequiredFeature<Caller>());
+        var (state, caller) = (api.Store.Current, http.Caller);
         var stack = http.QueryText("stack") is { } name ? state.StackNamed(name).Name : null;
         ServiceId? service = http.QueryText("service") is { } text ? state.ServiceNamed(text, caller).Id : null;
         var there = new TaskFilter(stack, service, Node: null, EndedTaskInclusionMode.All).In(state).Where(t => !t.HasEnded && caller.MaySee(t.Stack)).ToList();

@@ -38,9 +38,9 @@ internal static class SecretRoutes
         routes.Answer(
             HttpMethods.Put,
             $"{path}/{{name}}",
-            new RouteMetadata(AccessLevel.Write, $"Creates a {word}, or stores a new version of an existing one. Services that use it are updated.") { Request = typeof(StoreSecretRequest), Response = typeof(SecretItem), Headers = ApiRouteTable.CreationHeaders },
+            new RouteMetadata(AccessLevel.Write, $"Creates a {word}, or stores a new version of an existing one. Services that use it are updated.") { Request = typeof(PutSecretRequest), Response = typeof(SecretItem), Headers = ApiRouteTable.CreationHeaders },
             async request => Of(api, await api.Commands.SetSecret.RunAsync(
-                kind, request.Http.RouteText("name"), request.Read<StoreSecretRequest>().Value, request.SecretCondition, request.Caller, request.IsDryRun, request.Aborted)));
+                kind, request.Http.RouteText("name"), request.Read<PutSecretRequest>().Value, request.SecretCondition, request.Caller, request.IsDryRun, request.Aborted)));
         routes.Answer(
             HttpMethods.Delete,
             $"{path}/{{name}}",

@@ -10,7 +10,6 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api.Routes;
 
@@ -110,7 +109,7 @@ internal static class TaskRoutes
         TaskFilter FilterOf(HttpContext http)
         {
             var state = api.Store.Current;
-            ServiceId? service = http.QueryText("service") is { } name ? state.ServiceNamed(name, http.Features.GetRequiredFeature<Caller>()).Id : null;
+            ServiceId? service = http.QueryText("service") is { } name ? state.ServiceNamed(name, http.Caller).Id : null;
             NodeId? node = http.QueryText("node") is { } host ? state.NodeNamed(host).Id : null;
             var (isPrevious, isAll) = (http.QueryFlag("previous"), http.QueryFlag("all"));
             return new TaskFilter(state.StackAsked(http), service, node, isAll ? EndedTaskInclusionMode.All : isPrevious ? EndedTaskInclusionMode.OfSlots : EndedTaskInclusionMode.None);

@@ -22,8 +22,8 @@ internal static class UserRoutes
         routes.Answer(
             HttpMethods.Put,
             "/v1/users/{user}",
-            new RouteMetadata(AccessLevel.Admin, "Creates a user, or changes the roles, groups, allow rules or password of an existing one.") { Request = typeof(StoreUserRequest), Response = typeof(UserItem) },
-            async request => Json(request, "A user", await api.Commands.Users.StoreAsync(Name(request, "user"), request.Read<StoreUserRequest>(), request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.Of, ApiJsonContext.Default.UserItem));
+            new RouteMetadata(AccessLevel.Admin, "Creates a user, or changes the roles, groups, allow rules or password of an existing one.") { Request = typeof(PutUserRequest), Response = typeof(UserItem) },
+            async request => Json(request, "A user", await api.Commands.Users.StoreAsync(Name(request, "user"), request.Read<PutUserRequest>(), request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.Of, ApiJsonContext.Default.UserItem));
         routes.Answer(
             HttpMethods.Delete,
             "/v1/users/{user}",
@@ -46,8 +46,8 @@ internal static class UserRoutes
         routes.Answer(
             HttpMethods.Put,
             "/v1/groups/{group}",
-            new RouteMetadata(AccessLevel.Admin, "Creates a group, or changes its roles and allow rules.") { Request = typeof(StoreUserGroupRequest), Response = typeof(UserGroupItem) },
-            async request => Json(request, "A group", await api.Commands.Users.StoreGroupAsync(Name(request, "group"), request.Read<StoreUserGroupRequest>(), request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.Of(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
+            new RouteMetadata(AccessLevel.Admin, "Creates a group, or changes its roles and allow rules.") { Request = typeof(PutUserGroupRequest), Response = typeof(UserGroupItem) },
+            async request => Json(request, "A group", await api.Commands.Users.StoreGroupAsync(Name(request, "group"), request.Read<PutUserGroupRequest>(), request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.Of(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
         routes.Answer(
             HttpMethods.Delete,
             "/v1/groups/{group}",

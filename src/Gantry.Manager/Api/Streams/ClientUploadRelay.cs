@@ -6,7 +6,6 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api.Streams;
 
@@ -42,7 +41,9 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
     {
         if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(ImageOffer.Protocol))
             throw ApiProblemFactory.InvalidRequest($"Images are sent over a WebSocket with sub-protocol {ImageOffer.Protocol}: use 'gantry image push'.");
-        var name = http.QueryText("name");
+        var asked = http.QueryText("name");
+        var unnamed = asked is null ? null : http.Caller.RefuseImageName(asked);
+        var name = unnamed is null ? asked : null;
         var node = http.QueryText("node") is { } wanted ? api.Store.Current.NodeNamed(wanted) : Choose(api.Store.Current, http.QueryText("id"));
         await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveImage) { Image = name }, ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(ImageOffer.Protocol);
@@ -52,8 +53,8 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
             await client.WriteMessageAsync(await worker.ReadMessageAsync<ImageOfferResponse>(clientLeft), ct);
             var receipt = await worker.ReadMessageAsync<ImageTransferResult>(clientLeft);
             if (receipt.Problem is null)
-                await UntilListedAsync(node.Id, receipt.Id, ct);
-            await client.WriteMessageAsync(receipt with { Node = node.Name }, ct);
+                await UntilListedAsync(node.Id, name ?? receipt.Id, receipt.Id, ct);
+            await client.WriteMessageAsync(receipt with { Node = node.Name, Warning = unnamed }, ct);
         }, api.Time, ct);
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
@@ -69,11 +70,11 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
         ?? throw ApiProblemFactory.Refused("No node is ready to receive the image. Run 'gantry node ls' to see why.");
 
     // Other nodes find it only then, and a deploy may follow at once.
-    private async Task UntilListedAsync(NodeId node, string image, CancellationToken ct)
+    private async Task UntilListedAsync(NodeId node, string image, string id, CancellationToken ct)
     {
         using var patience = new CancellationTokenSource(ListedWithin, api.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
-        while (api.Store.Current is var state && state.ImagesOn(node)?.Find(image) is null && !patience.IsCancellationRequested)
+        while (api.Store.Current is var state && state.ImagesOn(node)?.Find(image)?.Id != id && !patience.IsCancellationRequested)
             await api.Store.ChangedAsync(state.Revision, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 }
@@ -84,9 +85,9 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api)
     public async Task BackUpAsync(HttpContext http, CancellationToken ct)
     {
         var volume = http.RouteText("volume");
-        http.RefuseUse(StackHostPrivilegeDetector.OfVolume(api.Store.Current, volume));
+        ApiProblemFactory.ThrowIf(http.Caller.RefuseUse(StackHostPrivilegeDetector.OfVolume(api.Store.Current, volume)));
         var (node, isPaused) = (VolumeLocator.ToRead(api.Store.Current, volume, http.QueryText("node")), http.QueryFlag("pause"));
-        await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume) { Volume = volume, IsPaused = isPaused }, ct);
+        await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume) { Volume = volume, IsPaused = isPaused, MustBePlain = MustBePlain(http, volume) }, ct);
         var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
         if (receipt.Problem is { } problem)
             throw ApiProblemFactory.Refused($"Node {node.Name} cannot read volume {volume}: {problem}");
@@ -107,25 +108,28 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api)
     public async Task RestoreAsync(HttpContext http, CancellationToken ct)
     {
         var (volume, isForced, state) = (http.RouteText("volume"), http.QueryFlag("force"), api.Store.Current);
-        http.RefuseUse(StackHostPrivilegeDetector.OfVolume(state, volume).Concat(StackHostPrivilegeDetector.OfVolumeUsers(state, volume)));
+        ApiProblemFactory.ThrowIf(http.Caller.RefuseUse(StackHostPrivilegeDetector.OfVolume(state, volume).Concat(StackHostPrivilegeDetector.OfVolumeUsers(state, volume))));
         if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(VolumeOperationResult.Protocol))
             throw ApiProblemFactory.InvalidRequest($"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'.");
         var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.QueryText("node"));
         if (!isForced && VolumeLocator.InUse(api.Store.Current, volume, node) is { } used)
             throw ApiProblemFactory.Refused(used);
         await using var worker = await api.Streams.OpenAsync(
-            node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume) { Volume = volume, IsForced = isForced }, ct);
+            node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume) { Volume = volume, IsForced = isForced, MustBePlain = MustBePlain(http, volume) }, ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(VolumeOperationResult.Protocol);
         await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         await ClientUploadRelay.PassAsync(client, worker, async clientLeft =>
         {
             var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
             if (receipt.Problem is null)
-                await RecordAsync(volume, node, http.Features.GetRequiredFeature<Caller>().Actor, ct);
+                await RecordAsync(volume, node, http.Caller.Actor, ct);
             await client.WriteMessageAsync(receipt with { Node = node.Name }, ct);
         }, api.Time, ct);
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
+
+    // The node may have a volume of this name that it has not reported yet.
+    private bool MustBePlain(HttpContext http, string volume) => http.Caller.Access < AccessLevel.Operate && !StackHostPrivilegeDetector.OfVolume(api.Store.Current, volume).Any();
 
     // Services go to the restored data, and not back to an older copy on a node that was lost.
     private async Task RecordAsync(string volume, Node node, Actor actor, CancellationToken ct)

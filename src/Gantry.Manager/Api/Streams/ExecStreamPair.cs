@@ -9,7 +9,6 @@ using Gantry.Model.Events;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Api.Streams;
 
@@ -20,8 +19,8 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
     private const int ChunkBytes = 16 << 10;
 
     /// <summary>Returns when the client has disconnected, or has sent something that is not of the protocol.</summary>
-    /// <param name="starting">Awaited before the worker learns of the command.</param>
-    public async Task InAsync(Func<ExecRequest, Task> starting, CancellationToken ct)
+    /// <param name="starting">Awaited before the worker learns of the command. Returns why it must not run, or null.</param>
+    public async Task InAsync(Func<ExecRequest, Task<string?>> starting, CancellationToken ct)
     {
         var message = new ArrayBufferWriter<byte>(ChunkBytes);
         try
@@ -34,8 +33,12 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     return;
                 if (message.WrittenCount == 0)
                     continue;
-                if (type == WebSocketMessageType.Text && JsonSerializer.Deserialize(message.WrittenSpan, ApiJsonContext.Default.ExecControlMessage) is { Start: { } start and not { Attach: true, Command.Count: 0 } })
-                    await starting(start);
+                if (type == WebSocketMessageType.Text && CommandIn(message.WrittenSpan) is { } start && await starting(start) is { } refusal)
+                {
+                    await SendErrorAsync(refusal, ct);
+                    continue;
+                }
+
                 var frame = type == WebSocketMessageType.Text
                     ? new ExecFrame(ExecChannel.Control, message.WrittenMemory)
                     : new ExecFrame(ExecChannel.Stdin, message.WrittenMemory[1..]);
@@ -48,6 +51,12 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
             // The client disconnected without closing the WebSocket, or is no client of ours.
         }
     }
+
+    private static ExecRequest? CommandIn(ReadOnlySpan<byte> message) =>
+        JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage) is { Start: { } start and not { Attach: true, Command.Count: 0 } } ? start : null;
+
+    private Task SendErrorAsync(string error, CancellationToken ct) =>
+        socket.SendAsync(JsonSerializer.SerializeToUtf8Bytes(new ExecControlMessage(Error: error), ApiJsonContext.Default.ExecControlMessage), WebSocketMessageType.Text, endOfMessage: true, ct);
 
     private async Task<WebSocketMessageType> ReceiveAsync(ArrayBufferWriter<byte> message, CancellationToken ct)
     {
@@ -82,10 +91,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
         }
 
         if (!isEnded)
-        {
-            var lost = new ExecControlMessage(Error: "The connection to the worker was lost before the command finished; it may still be running.");
-            await socket.SendAsync(JsonSerializer.SerializeToUtf8Bytes(lost, ApiJsonContext.Default.ExecControlMessage), WebSocketMessageType.Text, endOfMessage: true, ct);
-        }
+            await SendErrorAsync("The connection to the worker was lost before the command finished; it may still be running.", ct);
     }
 
     private async Task<ExecFrame?> NextAsync(CancellationToken ct)
@@ -135,7 +141,7 @@ internal sealed class ExecBridge(ControlApiDependencies api)
         using var socket = await http.WebSockets.AcceptWebSocketAsync(Protocol);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var line = new ExecStreamPair(socket, worker);
-        var typing = line.InAsync(start => RecordAsync(task, start, http.Features.GetRequiredFeature<Caller>().Actor, ct), ending.Token);
+        var typing = line.InAsync(start => AdmitAsync(http, task, start, ct), ending.Token);
         var showing = line.OutAsync(ending.Token);
         try
         {
@@ -160,6 +166,19 @@ internal sealed class ExecBridge(ControlApiDependencies api)
         }
     }
 
+    private async Task<string?> AdmitAsync(HttpContext http, ServiceTask task, ExecRequest start, CancellationToken ct)
+    {
+        if (start.User is { Length: > 0 } user && http.Caller.RefuseUse(StackHostPrivilegeDetector.OfUser(api.Store.Current, "--user", user)) is { } forbidden)
+        {
+            // For DeniedRequestRecorder: it is too late for status 403.
+            http.Features.Set(forbidden);
+            return forbidden.Reason;
+        }
+
+        await RecordAsync(task, start, http.Caller.Actor, ct);
+        return null;
+    }
+
     // Only the program: its arguments may be passwords, and viewers read events.
     private async Task RecordAsync(ServiceTask task, ExecRequest start, Actor actor, CancellationToken ct)
     {
@@ -180,7 +199,7 @@ internal sealed class ExecBridge(ControlApiDependencies api)
     private async Task EndOpenAsync(ServiceTask task, HttpContext http)
     {
         if (api.Store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsOpen(service))
-            await api.Commands.Jobs.CancelAsync(task.ServiceId, number: null, ServiceEtagPrecondition.None, http.Features.GetRequiredFeature<Caller>().Actor, dryRun: false, CancellationToken.None);
+            await api.Commands.Jobs.CancelAsync(task.ServiceId, number: null, ServiceEtagPrecondition.None, http.Caller.Actor, dryRun: false, CancellationToken.None);
     }
 
     private ServiceTask Runnable(HttpContext http)
@@ -188,7 +207,7 @@ internal sealed class ExecBridge(ControlApiDependencies api)
         var state = api.Store.Current;
         var task = state.TaskNamed(http.RouteText("task"));
         if (state.FindRevision(task.ServiceId, task.Revision) is { } revision)
-            http.RefuseUse(StackHostPrivilegeDetector.Of(state, task.Stack, task.Service, revision.Container));
+            ApiProblemFactory.ThrowIf(http.Caller.RefuseUse(StackHostPrivilegeDetector.Of(state, task.Stack, task.Service, revision.Container)));
         return task is { NodeId: not null, State: TaskState.Running } || (task.State == TaskState.Ready && state.Find(task.ServiceId) is { AwaitsClient: true })
             ? task
             : throw ApiProblemFactory.Refused($"Cannot run a command in {TaskItemMapper.NameOf(state, task)}, because it is {task.StateWord}, not running. Run 'gantry explain' to see why.");

@@ -55,7 +55,7 @@ internal static class ImageVolumeNetworkMapper
 
     public static IEnumerable<VolumeItem> Volumes(Snapshot state)
     {
-        var users = UsersBy(state, s => s.Container.Mounts.Where(m => m.Type == MountType.Volume).Select(m => m.Source ?? ""));
+        var users = UsersBy(state, s => s.Container.VolumeNames());
         return state.Volumes
             .Select(v => new VolumeItem(v.Name, v.Stack, v.Spec.Driver, v.Spec.External, [.. v.Nodes.Select(n => NameOf(state, n))], [.. users[v.Name]])
             {
@@ -118,7 +118,7 @@ internal static class NodeItemMapper
         usages.Of(node),
         state.HeldOn(node.Id),
         state.HoldingOn(node.Id),
-        DiskPressureDetector.ProblemOf(node),
+        NodeDiskPressureDetector.ProblemOf(node),
         node.Labels,
         node.CreatedAt)
     {

@@ -16,7 +16,7 @@ internal static class IngressItemMapper
         from route in service.Spec.Ingress
         let backends = state.TasksOf(service.Id).Where(t => t.IsInService && t.Observed.Addresses.Count > 0).Select(t => $"{t.Observed.Addresses[0].Address}:{route.Port}").ToList()
         from claim in route.Claims
-        select new IngressRouteItem(claim, service.FullName, service.IsIngressPaused, route, backends);
+        select new IngressRouteItem(claim, service.FullName, service.IsIngressPaused, route, backends) { Stack = service.Stack };
 
     /// <summary>Without the keys of accounts, which are no certificates.</summary>
     public static IEnumerable<IngressCertificateItem> Certificates(Snapshot state) =>

@@ -273,5 +273,5 @@ internal static class WatchableLists
     };
 
     private static IEnumerable<string> MountedBy(Service? service) =>
-        service is null ? [] : service.Spec.Container.Mounts.Where(m => m.Type == MountType.Volume).Select(m => m.Source ?? "");
+        service is null ? [] : service.Spec.Container.VolumeNames();
 }

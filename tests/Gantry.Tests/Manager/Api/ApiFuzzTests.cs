@@ -6,9 +6,11 @@ using Gantry.Manager.Control;
 
 namespace Gantry.Tests.Manager.Api;
 
-/// <summary>S52: whatever a request contains, the server answers, and never that it failed.</summary>
+/// <summary>S52: whatever a request contains, the server answers, never that it failed, and never with a secret, which is not stored in plain text either.</summary>
 public sealed class ApiFuzzTests
 {
+    private const string Secret = "canary-4711-canary";
+
     private static readonly int Count = int.Parse(Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000", CultureInfo.InvariantCulture);
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -35,6 +37,9 @@ public sealed class ApiFuzzTests
     private static async Task RunAsync(Random random, int count, int seed)
     {
         await using var rig = await DryRunTests.PreparedAsync();
+        var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(Secret));
+        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/shop", $$"""{"value":"{{encoded}}"}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", $$"""{"username":"ann","password":"{{Secret}}"}""")).EnsureSuccessStatusCode().Dispose();
         var routes = ApiRoute.Of(rig);
         for (var i = 0; i < count; i++)
         {
@@ -56,7 +61,13 @@ public sealed class ApiFuzzTests
             // 503 is the answer when no worker can be asked, as here.
             if ((int)answer.StatusCode is >= 500 and not 503)
                 Assert.Fail($"Seed {seed}, request {i}: {route.Method} {request.RequestUri} answered {await answer.Content.ReadAsStringAsync(patience.Token)}\n{request.Headers}\n{body}");
+            if (answer.Content.Headers.ContentType?.MediaType is "application/json" or "application/problem+json")
+                AssertHidden(await answer.Content.ReadAsStringAsync(patience.Token));
+            if (i % 50 == 0 || i == count - 1)
+                Assert.All((await rig.Backend.LoadAsync(patience.Token)).Objects, stored => AssertHidden(Encoding.UTF8.GetString(stored.Bytes)));
         }
+
+        void AssertHidden(string text) => Assert.False(text.Contains(Secret, StringComparison.Ordinal) || text.Contains(encoded, StringComparison.Ordinal), $"Seed {seed}: {text}");
     }
 
     private static string Path(Random random, ApiRoute route) => string.Join('/', (random.Next(3) > 0 ? route.Path : route.Pattern).Split('/')

@@ -36,7 +36,9 @@ internal sealed class ApiRig : IAsyncDisposable
     private readonly List<Task> _loops = [];
     private TaskStatusInbox? _inbox;
 
-    private ApiRig(StateStore store) => Store = store;
+    private ApiRig(MemoryBackend backend, StateStore store) => (Backend, Store) = (backend, store);
+
+    public MemoryBackend Backend { get; }
 
     public NodeResourceUsageCache Usages { get; } = new();
 
@@ -63,8 +65,8 @@ internal sealed class ApiRig : IAsyncDisposable
 
     public static async Task<ApiRig> StartAsync()
     {
-        var ids = IdGenerator.Seeded(1);
-        var rig = new ApiRig(await StateStore.OpenAsync(new MemoryBackend(), ids, TimeProvider.System, NullLogger<StateStore>.Instance, Ct));
+        var (ids, backend) = (IdGenerator.Seeded(1), new MemoryBackend());
+        var rig = new ApiRig(backend, await StateStore.OpenAsync(backend, ids, TimeProvider.System, NullLogger<StateStore>.Instance, Ct));
         await rig.AddNodeAsync(ids);
         rig._loops.Add(new ReconcileLoop(rig.Store, (tx, look, now) => ReconcileRound.Advance(tx, look, now, ids), TimeProvider.System, NullLogger<ReconcileLoop>.Instance).RunAsync(rig._ending.Token));
         rig._loops.Add(rig.ObeyAsync());
@@ -175,7 +177,7 @@ internal sealed class ApiRig : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenUnixSocket(SocketPath, listen => listen.Protocols = HttpProtocols.Http1));
         App = builder.Build();
         var streams = new WorkerStreamOpener((_, request, _) => Task.FromResult(Worker(request)), ids);
-        var authority = ClusterCertificateAuthority.Open(KeyStore.In(_folder.FullName), TimeProvider.System.GetUtcNow());
+        var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.In(_folder.FullName), TimeProvider.System.GetUtcNow());
         var inbox = new TaskStatusInbox(Store, TimeProvider.System, NullLogger<TaskStatusInbox>.Instance);
         await inbox.StartAsync(Ct);
         _inbox = inbox;
@@ -183,9 +185,9 @@ internal sealed class ApiRig : IAsyncDisposable
             Store, inbox, new NodeRecordUpdater(Store, TimeProvider.System), new NodeHeartbeatTracker(TimeProvider.System), Usages, new PendingWorkerStreams(), _ => null, value => value,
             () => Managers, authority, new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), TimeProvider.System);
         var commands = ControlOperations.For(
-            Store, ids, TimeProvider.System, new DataKeyCipher([new byte[32]], _ => { }), KeyStore.In(_folder.FullName), streams, authority, () => Managers, UploadedComposeReader.Read, [new ServerListeningPort(4000, "tcp", null, "the control API")]);
-        var seals = EventSealSigner.Open(KeyStore.In(_folder.FullName));
-        var callers = new RequestAuthenticator(AdminToken.Open(KeyStore.In(_folder.FullName)), commands.Credentials, new NodeAuthenticator(authority, Store, TimeProvider.System));
+            Store, ids, TimeProvider.System, new DataKeyCipher([new byte[32]], _ => { }), EncryptionKeyStore.In(_folder.FullName), streams, authority, () => Managers, UploadedComposeReader.Read, [new ServerListeningPort(4000, "tcp", null, "the control API")]);
+        var seals = EventSealSigner.Open(EncryptionKeyStore.In(_folder.FullName));
+        var callers = new RequestAuthenticator(AdminToken.Open(EncryptionKeyStore.In(_folder.FullName)), commands.Credentials, new NodeAuthenticator(authority, Store, TimeProvider.System));
         var node = Store.Current.Nodes.First().Id;
         var system = new ServerRuntimeStatus("1.2.3", "memory", TimeProvider.System.GetUtcNow(), () => node, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([new ServerSelfCheckResult("engine", null)]));
         App.MapControlApi(new ControlApiDependencies(

@@ -21,7 +21,7 @@ public sealed class ControlApiDependenciesTests
 
         using var answer = await rig.DeployAsync("shop", Web);
         Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
-        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse);
+        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
         await rig.WhenAsync(state => state.Find(change.DeploymentId!.Value)?.State == DeploymentState.Succeeded);
 
         var service = Assert.Single((await rig.GetAsync("/v1/services?stack=shop", ApiJsonContext.Default.ListResponseServiceItem)).Items);
@@ -58,7 +58,7 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        var change = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.ChangeResponse);
+        var change = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.StackChangeResponse);
 
         var service = Assert.Single(change.Plan.Services);
         Assert.Equal(("web", PlannedChangeType.Create), (service.Service, service.Kind));
@@ -70,7 +70,7 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        var change = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, "", ("Prefer", "return=minimal")), ApiJsonContext.Default.ChangeResponse);
+        var change = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, "", ("Prefer", "return=minimal")), ApiJsonContext.Default.StackChangeResponse);
 
         Assert.NotNull(change.DeploymentId);
         Assert.Equal(("shop", 0), (change.Plan.Stack, change.Plan.Services.Count));
@@ -88,7 +88,7 @@ public sealed class ControlApiDependenciesTests
         using var answer = await rig.DeployAsync("shop", Web);
 
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse);
+        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
         Assert.Null(change.DeploymentId);
         Assert.True(change.Plan.IsEmpty);
         Assert.Equal(tasks, rig.Store.Current.Tasks.Select(t => t.Id));
@@ -103,7 +103,7 @@ public sealed class ControlApiDependenciesTests
 
         using var answer = await rig.DeployAsync("shop", "services: {b: {image: 'b:1'}, a: {image: 'a:1', networks: [x, y]}}\nnetworks: {y: {}, x: {}}");
 
-        Assert.Null((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse)).DeploymentId);
+        Assert.Null((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).DeploymentId);
     }
 
     [Theory]
@@ -122,7 +122,7 @@ public sealed class ControlApiDependenciesTests
         using var answer = await rig.SendAsync(new HttpMethod(method), path, body);
 
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse);
+        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
         Assert.Null(change.DeploymentId);
         Assert.False(change.Plan.IsEmpty);
         Assert.Equal(revision, rig.Store.Current.Revision);
@@ -228,8 +228,8 @@ public sealed class ControlApiDependenciesTests
         await using var rig = await ApiRig.StartAsync();
         await DeployedAsync(rig);
 
-        var first = await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")), ApiJsonContext.Default.ChangeResponse);
-        var second = await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")), ApiJsonContext.Default.ChangeResponse);
+        var first = await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")), ApiJsonContext.Default.StackChangeResponse);
+        var second = await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")), ApiJsonContext.Default.StackChangeResponse);
         using var other = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""", ("Idempotency-Key", "k1"));
 
         Assert.Equal(first.DeploymentId, second.DeploymentId);
@@ -294,7 +294,7 @@ public sealed class ControlApiDependenciesTests
         var tasks = await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem);
         Assert.All(tasks.Items, task => Assert.Equal(["replicas 3 (file: 2)"], task.Overrides));
 
-        var change = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, query), ApiJsonContext.Default.ChangeResponse);
+        var change = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, query), ApiJsonContext.Default.StackChangeResponse);
 
         Assert.Equal(["shop_web: replicas 3 (set by scale or update) replaced by 2 from the compose file."], change.Warnings);
         Assert.Equal(["replicas: 3 (override) → 2"], Assert.Single(change.Plan.Services).Reasons);

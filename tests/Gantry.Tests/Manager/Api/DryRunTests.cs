@@ -52,7 +52,7 @@ public sealed partial class DryRunTests
         ["POST /v1/rebalance"] = """{"moves":3}""",
         ["PUT /v1/registries/{host}"] = """{"username":"ann","password":"new"}""",
         ["DELETE /v1/registries/{host}"] = "",
-        ["PUT /v1/certificates/{name}"] = JsonSerializer.Serialize(TestCertificate.For("a.test"), ApiJsonContext.Default.StoreCertificateRequest),
+        ["PUT /v1/certificates/{name}"] = JsonSerializer.Serialize(TestCertificate.For("a.test"), ApiJsonContext.Default.PutCertificateRequest),
         ["DELETE /v1/certificates/{name}"] = "",
         ["POST /v1/services/{service}/ingress/pause"] = "",
         ["POST /v1/services/{service}/ingress/resume"] = "",
@@ -97,7 +97,7 @@ public sealed partial class DryRunTests
             Assert.True(answer.StatusCode == (NeedsHistory(pattern) ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.OK), $"{method} {pattern} answered {(int)answer.StatusCode}: {text}");
             Assert.True(revision == rig.Store.Current.Revision, $"{method} {pattern} moved the store from {revision} to {rig.Store.Current.Revision}");
             if (text.Contains("\"plan\"", StringComparison.Ordinal))
-                Assert.False(JsonSerializer.Deserialize(text, ApiJsonContext.Default.ChangeResponse)!.Plan.IsEmpty, $"{method} {pattern} says that nothing would change");
+                Assert.False(JsonSerializer.Deserialize(text, ApiJsonContext.Default.StackChangeResponse)!.Plan.IsEmpty, $"{method} {pattern} says that nothing would change");
         }
     }
 

@@ -59,6 +59,26 @@ public sealed class PrivilegedNeighbourTests
         Assert.Equal(["shop_v"], rig.Store.Current.FindStack("shop")?.PlainVolumes);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_node_is_told_to_check_a_volume_that_a_deployer_reads(bool isDeployer)
+    {
+        await using var rig = await GrantedAsync();
+        rig.Rights = isDeployer ? AccessLevel.Write : AccessLevel.Operate;
+        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new("shop_data")] }), TestContext.Current.CancellationToken);
+        bool? mustBePlain = null;
+        rig.Worker = request =>
+        {
+            mustBePlain = request.MustBePlain;
+            return new MemoryStream();
+        };
+
+        (await rig.SendAsync(HttpMethod.Get, "/v1/volumes/shop_data/archive")).Dispose();
+
+        Assert.Equal(isDeployer, mustBePlain);
+    }
+
     private static async Task<ApiRig> GrantedAsync()
     {
         var rig = await ApiRig.StartAsync();

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Gantry.Manager.Control;
 using Gantry.Model.Api;
+using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
 
@@ -25,7 +26,7 @@ public sealed class StackFilesTests
         var changed = file with { Content = Compose.Replace("web:1", "web:2", StringComparison.Ordinal) };
         using var again = await PutAsync(rig, new DeployRequest(new Bundle([changed], [], new Dictionary<string, string>(), [])) { KeepsFiles = true });
 
-        var plan = (await ApiRig.ReadAsync(again, ApiJsonContext.Default.ChangeResponse)).Plan;
+        var plan = (await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan;
         Assert.Equal(["image: web:1 → web:2"], Assert.Single(plan.Services).Reasons);
         Assert.Equal(["echo", "bonjour"], rig.Store.Current.ServicesOf("shop").Single().Spec.Container.Command);
     }
@@ -49,7 +50,7 @@ public sealed class StackFilesTests
         Assert.Equal(["./site.conf", ".env"], shown.Named.Select(f => f.Path));
         using var again = await PutAsync(rig, new DeployRequest(new Bundle(shown.Files, [new BundleFile("./site.conf", "listen 81"), new BundleFile(".env", "TAG=2")], new Dictionary<string, string>(), [])) { KeepsFiles = true });
 
-        var plan = (await ApiRig.ReadAsync(again, ApiJsonContext.Default.ChangeResponse)).Plan;
+        var plan = (await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan;
         Assert.Equal(["configs: ~shop_site:/site", "image: web:1 → web:2"], Assert.Single(plan.Services).Reasons);
         Assert.Equal([2, 1], new[] { SecretKind.Config, SecretKind.Secret }.Select(k => rig.Store.Current.Secrets.Where(x => x.Kind == k).Max(x => x.Version)));
     }
@@ -64,6 +65,29 @@ public sealed class StackFilesTests
         using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/stacks/shop/files");
 
         Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("web:1", "sha256:1111")]
+    [InlineData("other:1", null)]
+    public async Task An_image_that_a_client_sent_runs_as_long_as_the_file_names_it(string image, string? expected)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.Store.UpdateAsync(tx => tx.Put(new ImageInventory(tx.State.FindNode("n1")!.Id, [new NodeImage("sha256:1111", 1)])), TestContext.Current.CancellationToken);
+        var first = ApiRig.Compose("services: {web: {image: web:1}}");
+        (await PutAsync(rig, first with { Bundle = first.Bundle with { LocalImages = new Dictionary<string, string> { ["web"] = "sha256:1111" } } })).EnsureSuccessStatusCode().Dispose();
+
+        // The editor, and then a command on a machine without the image.
+        foreach (var request in new[]
+        {
+            ApiRig.Compose($"services: {{web: {{image: '{image}', init: true}}}}") with { KeepsFiles = true },
+            ApiRig.Compose($"services: {{web: {{image: '{image}'}}}}") with { ResolveImage = ImageTagResolutionMode.Always },
+        })
+        {
+            (await PutAsync(rig, request)).EnsureSuccessStatusCode().Dispose();
+            var state = rig.Store.Current;
+            Assert.Equal(expected, state.FindStackRevision("shop", state.FindStack("shop")!.Revision)!.Services.Single().Container.BuiltImage);
+        }
     }
 
     private static Task<HttpResponseMessage> PutAsync(ApiRig rig, DeployRequest request) =>

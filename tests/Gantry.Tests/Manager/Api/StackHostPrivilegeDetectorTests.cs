@@ -101,9 +101,9 @@ public sealed class StackHostPrivilegeDetectorTests
         Assert.Contains(field, refusal, StringComparison.Ordinal);
         List<string> rules = [.. refusal.Split(" --allow-add ").Skip(1).Select(quoted => quoted.Trim('\''))];
 
-        foreach (var (change, expected) in new[] { (new StoreUserRequest(AllowAdd: rules), HttpStatusCode.OK), (new StoreUserRequest(AllowRemove: rules), HttpStatusCode.Forbidden) })
+        foreach (var (change, expected) in new[] { (new PutUserRequest(AllowAdd: rules), HttpStatusCode.OK), (new PutUserRequest(AllowRemove: rules), HttpStatusCode.Forbidden) })
         {
-            (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", JsonSerializer.Serialize(change, ApiJsonContext.Default.StoreUserRequest))).EnsureSuccessStatusCode().Dispose();
+            (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", JsonSerializer.Serialize(change, ApiJsonContext.Default.PutUserRequest))).EnsureSuccessStatusCode().Dispose();
             using var answer = await PutAsync(rig, compose, "?dryRun=true", dora);
             Assert.Equal(expected, answer.StatusCode);
         }
@@ -325,10 +325,10 @@ public sealed class StackHostPrivilegeDetectorTests
     }
 
     [Fact]
-    public async Task Nodes_are_told_which_volumes_must_be_plain_until_an_operator_deploys_the_same()
+    public async Task Nodes_are_told_which_volumes_and_networks_must_be_plain_until_an_operator_deploys_the_same()
     {
         await using var rig = await ApiRig.StartAsync();
-        foreach (var (rights, expected) in new[] { (AccessLevel.Write, "shop_v"), (AccessLevel.Operate, null) })
+        foreach (var (rights, expected) in new[] { (AccessLevel.Write, ("shop_v", "shop_default")), (AccessLevel.Operate, default((string?, string?))) })
         {
             rig.Rights = rights;
             (await PutAsync(rig, Web("volumes: ['v:/v']") + "\nvolumes: {v: {}}", "")).EnsureSuccessStatusCode().Dispose();
@@ -336,7 +336,8 @@ public sealed class StackHostPrivilegeDetectorTests
             await rig.WhenThroughAsync();
 
             var state = rig.Store.Current;
-            Assert.Equal(expected, NodeAssignments.For(ClusterWideAssignments.Of(state), state.FindNode("n1")!.Id).Tasks.Values.Single().PlainVolumes?.Single());
+            var task = NodeAssignments.For(ClusterWideAssignments.Of(state), state.FindNode("n1")!.Id).Tasks.Values.Single();
+            Assert.Equal(expected, (task.PlainVolumes?.Single(), task.PlainNetworks?.Single()));
         }
     }
 
@@ -350,6 +351,90 @@ public sealed class StackHostPrivilegeDetectorTests
 
         Assert.Contains((await rig.GetAsync("/v1/events", ApiJsonContext.Default.ListResponseEventItem)).Items, e => e.Event is { Type: EventType.StackDeployed, Actor: "ana", Stack: "shop" });
         Assert.Equal(["privileged: true"], rig.Store.Current.FindStack("shop")?.GrantedAccess);
+    }
+
+    [Theory]
+    [InlineData("pid")]
+    [InlineData("ipc")]
+    [InlineData("network_mode")]
+    public async Task Nobody_shares_a_namespace_with_a_container_that_is_named_by_itself(string key)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        foreach (var (rights, expected) in new[] { (AccessLevel.Write, HttpStatusCode.Forbidden), (AccessLevel.Admin, HttpStatusCode.UnprocessableEntity) })
+        {
+            rig.Rights = rights;
+            using var refused = await PutAsync(rig, Web($"{key}: 'container:other'"), "");
+
+            Assert.Equal(expected, refused.StatusCode);
+            Assert.Contains($"{key}: container:other", await refused.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_service_is_not_rolled_back_to_annotations_that_its_deployer_may_not_set()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        foreach (var line in (string[])["annotations: {team: blue}", "init: true"])
+        {
+            (await PutAsync(rig, Web($"{line}, deploy: {{update_config: {{monitor: 0s}}}}"), "")).EnsureSuccessStatusCode().Dispose();
+            await rig.WhenThroughAsync();
+        }
+
+        rig.Rights = AccessLevel.Write;
+        using var refused = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/rollback");
+
+        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
+    }
+
+    /// <summary>S51.</summary>
+    [Theory]
+    [InlineData("user: '1000:0', security_opt: [no-new-privileges]", true)]
+    [InlineData("user: '1000', security_opt: ['no-new-privileges:true'], post_start: [{command: [x]}]", true)]
+    [InlineData("security_opt: [no-new-privileges]", false)]
+    [InlineData("user: '00', security_opt: [no-new-privileges]", false)]
+    [InlineData("user: app, security_opt: [no-new-privileges]", false)]
+    [InlineData("user: '1000'", false)]
+    [InlineData("user: '1000', security_opt: [no-new-privileges, 'no-new-privileges:false']", false)]
+    [InlineData("user: '1000', security_opt: [no-new-privileges], pre_stop: [{command: [x], user: root}]", false)]
+    public async Task Where_the_cluster_forbids_root_it_needs_a_rule(string setting, bool isAllowed)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "deployer"));
+        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}""")).EnsureSuccessStatusCode().Dispose();
+
+        using var answer = await PutAsync(rig, Web(setting), "?dryRun=true", dora);
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"allowAdd":["user=root"]}""")).EnsureSuccessStatusCode().Dispose();
+        using var allowed = await PutAsync(rig, Web(setting), "?dryRun=true", dora);
+
+        Assert.Equal((isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, HttpStatusCode.OK), (answer.StatusCode, allowed.StatusCode));
+    }
+
+    [Fact]
+    public async Task A_deployer_can_take_root_away_from_a_service_and_its_sidecar()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        const string Pair = "services: {web: {image: a, USER}, beside: {image: a, network_mode: 'service:web', USER}}";
+        (await PutAsync(rig, Pair.Replace(", USER", "", StringComparison.Ordinal), "")).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenInServiceAsync("shop", 2);
+        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}""")).EnsureSuccessStatusCode().Dispose();
+        rig.Rights = AccessLevel.Write;
+
+        using var answer = await PutAsync(rig, Pair.Replace("USER", "user: '1000', security_opt: [no-new-privileges]", StringComparison.Ordinal), "?dryRun=true");
+
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_network_that_a_node_has_is_judged_as_it_is_whatever_the_file_says()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var options = new Dictionary<string, string> { ["com.docker.network.driver.mtu"] = "1400" };
+        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeNetworks = [new("shop_default") { Options = options }] }), TestContext.Current.CancellationToken);
+        rig.Rights = AccessLevel.Write;
+
+        using var refused = await PutAsync(rig, Web("init: true"), "");
+
+        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
     }
 
     private static string Web(string line) => $"services: {{web: {{image: a, {line}}}}}";

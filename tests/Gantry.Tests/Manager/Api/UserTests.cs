@@ -21,13 +21,13 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployedAsync();
-        (await rig.DeployAsync("shop-backup", "services: {vault: {image: vault:1, volumes: ['d:/d']}}\nvolumes: {d: }")).Dispose();
+        (await rig.DeployAsync("shop-backup", "services: {vault: {image: vault:1, volumes: ['d:/d'], x-gantry: {ingress: {host: vault.test, port: 80}}}}\nvolumes: {d: }")).Dispose();
         await rig.WhenInServiceAsync("shop-backup", 1);
         await rig.WhenThroughAsync();
         var dora = await TokenAsync(rig, "dora", "deployer:shop");
         var theirs = rig.Store.Current.ServicesOf("shop-backup").Single();
 
-        foreach (var list in new[] { "stacks", "services", "tasks", "deployments", "volumes", "networks", "images", "events", "usage/services", "tasks?all=true", "events?limit=1000" })
+        foreach (var list in new[] { "stacks", "services", "tasks", "deployments", "volumes", "networks", "images", "ingress-routes", "events", "usage/services", "tasks?all=true", "events?limit=1000" })
         {
             var text = await TextAsync(rig, $"/v1/{list}", dora, HttpStatusCode.OK);
             Assert.DoesNotContain("backup", text, StringComparison.Ordinal);
@@ -250,6 +250,14 @@ public sealed class UserTests
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("/v1/services/web/scale?dryRun=false", Body, Fresh(TimeProvider.System.GetUtcNow())));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{RequestSignature.Sign(key, "PUT", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow())}"));
 
+        // Whoever has seen a request cannot make another one of it.
+        var seen = RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow());
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{seen with { Nonce = new string('0', 24) }}"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{seen with { Time = seen.Time + 1 }}"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, """{"replicas":9}""", $"{seen with { Body = RequestSignature.HashOf("""{"replicas":9}"""u8) }}"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(6))));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(Path, Body, $"{seen}"));
+
         async Task<HttpStatusCode> StatusAsync(string path, string body, string authorization)
         {
             using var answer = await rig.SendAsync(HttpMethod.Post, path, body, ("Authorization", authorization));
@@ -325,7 +333,7 @@ public sealed class UserTests
     public async Task A_password_is_changed_by_whoever_knows_the_old_one_and_ends_the_sessions()
     {
         await using var rig = await ApiRig.StartAsync();
-        using var stored = await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", JsonSerializer.Serialize(new StoreUserRequest([new RoleGrant(Role.Viewer)], Password: Password), ApiJsonContext.Default.StoreUserRequest));
+        using var stored = await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", JsonSerializer.Serialize(new PutUserRequest([new RoleGrant(Role.Viewer)], Password: Password), ApiJsonContext.Default.PutUserRequest));
         Assert.Equal(HttpStatusCode.OK, stored.StatusCode);
         using var login = await LogInAsync(rig, new LoginRequest("vera", Password, Browser: true));
         var session = ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);

@@ -166,7 +166,7 @@ public sealed class WatchTests
     public async Task A_watched_deployment_takes_no_revision_to_go_on_from()
     {
         await using var rig = await ApiRig.StartAsync();
-        var deployed = await ApiRig.ReadAsync(await rig.DeployAsync("shop", "services: {web: {image: web:1}}"), ApiJsonContext.Default.ChangeResponse);
+        var deployed = await ApiRig.ReadAsync(await rig.DeployAsync("shop", "services: {web: {image: web:1}}"), ApiJsonContext.Default.StackChangeResponse);
 
         using var answer = await rig.SendAsync(HttpMethod.Get, $"/v1/deployments/{deployed.DeploymentId}?watch=true&since=1.1");
 
@@ -178,7 +178,7 @@ public sealed class WatchTests
     public async Task A_watched_deployment_ends_when_it_is_finished()
     {
         await using var rig = await ApiRig.StartAsync();
-        var deployed = await ApiRig.ReadAsync(await rig.DeployAsync("shop", "services: {web: {image: web:1}}"), ApiJsonContext.Default.ChangeResponse);
+        var deployed = await ApiRig.ReadAsync(await rig.DeployAsync("shop", "services: {web: {image: web:1}}"), ApiJsonContext.Default.StackChangeResponse);
 
         await using var events = await OpenAsync(rig, $"/v1/deployments/{deployed.DeploymentId}", ("Accept", "text/event-stream"));
         WatchEvent<Deployment>? last = null;

@@ -35,7 +35,7 @@ public sealed class WebhookTests
 
         // Another delivery without a newer image changes nothing.
         using var next = await DeliverAsync(rig, key, "{}");
-        Assert.Equal(["shop already runs the newest images."], (await ApiRig.ReadAsync(next, ApiJsonContext.Default.ChangeResponse)).Warnings);
+        Assert.Equal(["shop already runs the newest images."], (await ApiRig.ReadAsync(next, ApiJsonContext.Default.StackChangeResponse)).Warnings);
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class WebhookTests
     private static Task<HttpResponseMessage> DeliverAsync(ApiRig rig, EncodedCredential key, string body, string? signature = null) =>
         rig.SendAsync(HttpMethod.Post, $"/v1/stacks/shop/redeploy?key={key.Id}", body, ("X-Caller", "nobody"), ("X-Hub-Signature-256", signature ?? SignatureOf(key, body)));
 
-    private static async Task<DeploymentId?> DeploymentOf(HttpResponseMessage answer) => (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse)).DeploymentId;
+    private static async Task<DeploymentId?> DeploymentOf(HttpResponseMessage answer) => (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).DeploymentId;
 
     private static async Task<EncodedCredential> KeyAsync(ApiRig rig, string role)
     {

@@ -134,7 +134,7 @@ internal sealed class EventRig : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    public EventSealSigner Key() => EventSealSigner.Open(KeyStore.In(_folder.File("data")));
+    public EventSealSigner Key() => EventSealSigner.Open(EncryptionKeyStore.In(_folder.File("data")));
 
     public void DeleteKey() => File.Delete(_folder.File("data/keys/events.key"));
 

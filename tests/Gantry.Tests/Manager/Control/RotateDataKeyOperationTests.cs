@@ -27,7 +27,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     [Fact]
     public async Task Everything_is_encrypted_with_the_new_key_alone()
     {
-        var box = KeyStore.In(_folder.FullName).MakeBox();
+        var box = EncryptionKeyStore.In(_folder.FullName).MakeBox();
         await using var store = await FilledAsync(box);
         var old = Reopened();
 
@@ -43,7 +43,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     [Fact]
     public async Task A_rotation_that_was_killed_at_any_time_leaves_everything_readable_and_is_completed()
     {
-        var box = KeyStore.In(_folder.FullName).MakeBox();
+        var box = EncryptionKeyStore.In(_folder.FullName).MakeBox();
         await using var store = await FilledAsync(box);
         box.AddKey();
 
@@ -63,7 +63,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     [Fact]
     public void A_master_key_that_is_missing_or_wrong_is_refused_and_nothing_is_created()
     {
-        KeyStore.In(_folder.FullName).MakeBox();
+        EncryptionKeyStore.In(_folder.FullName).MakeBox();
         var master = Path.Combine(_folder.FullName, "keys", "master.key");
         var before = File.ReadAllBytes(DataKey(_folder));
 
@@ -85,7 +85,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
 
     private static IEnumerable<string> Values(Snapshot state, DataKeyCipher box) => Sealed(state).Select(s => Encoding.UTF8.GetString(box.Open(s)));
 
-    private DataKeyCipher Reopened() => KeyStore.In(_folder.FullName).FindBox() ?? throw new InvalidOperationException("There is no key.");
+    private DataKeyCipher Reopened() => EncryptionKeyStore.In(_folder.FullName).FindBox() ?? throw new InvalidOperationException("There is no key.");
 
     // Its transactions are too small for all values.
     private static async Task<StateStore> FilledAsync(DataKeyCipher box)

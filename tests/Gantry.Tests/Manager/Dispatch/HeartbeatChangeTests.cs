@@ -37,7 +37,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
     {
         _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(3), _time, NullLogger<StateStore>.Instance, Ct);
         var folder = Directory.CreateTempSubdirectory("gantry-");
-        var authority = ClusterCertificateAuthority.Open(KeyStore.In(folder.FullName), _time.GetUtcNow());
+        var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.In(folder.FullName), _time.GetUtcNow());
         folder.Delete(recursive: true);
         _inbox = new TaskStatusInbox(_store, _time, NullLogger<TaskStatusInbox>.Instance);
         _link = new InProcessManagerClient(new WorkerSessions(

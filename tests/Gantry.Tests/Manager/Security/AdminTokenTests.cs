@@ -6,7 +6,7 @@ public sealed class AdminTokenTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-token-");
 
-    private KeyStore Keys => KeyStore.In(_folder.FullName);
+    private EncryptionKeyStore Keys => EncryptionKeyStore.In(_folder.FullName);
 
     public void Dispose() => _folder.Delete(recursive: true);
 

@@ -106,7 +106,7 @@ public sealed class ClusterCaFilesTests : IDisposable
         return ClusterCaKeys.FingerprintOf(certificate);
     }
 
-    private ClusterCertificateAuthority Open() => ClusterCertificateAuthority.Open(KeyStore.In(_data.FullName), Now);
+    private ClusterCertificateAuthority Open() => ClusterCertificateAuthority.Open(EncryptionKeyStore.In(_data.FullName), Now);
 
     private Dictionary<string, string> Files() => Directory.GetFiles(Folder).ToDictionary(f => Path.GetFileName(f), File.ReadAllText);
 

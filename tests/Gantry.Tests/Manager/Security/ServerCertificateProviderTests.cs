@@ -25,7 +25,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _authority = ClusterCertificateAuthority.Open(KeyStore.In(_folder.FullName), _time.GetUtcNow());
+        _authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.In(_folder.FullName), _time.GetUtcNow());
         var certificate = new ServerCertificateProvider(_authority, ["localhost"], [IPAddress.Loopback], _time);
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();

@@ -326,6 +326,33 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         Assert.Equal("running", Assert.Single(await _worker.ContainersAsync()).State);
     }
 
+    [Theory]
+    [InlineData(true, false, false, true)]
+    [InlineData(true, true, false, false)]
+    [InlineData(true, false, true, false)]
+    [InlineData(false, true, false, true)]
+    public async Task A_network_that_must_be_plain_is_joined_only_if_it_is_so_in_the_assignment_and_on_this_node(bool mustBePlain, bool isAssignedWithOption, bool wasMadeWithOption, bool runs)
+    {
+        var task = OnNetwork("shop_default") with { PlainNetworks = mustBePlain ? ["shop_default"] : null };
+        if (wasMadeWithOption)
+        {
+            Assign(hasOption: true);
+            await _worker.Node.Networks.EnsureAsync("shop_default", TestContext.Current.CancellationToken);
+        }
+
+        Assign(isAssignedWithOption);
+        _worker.Run(task);
+
+        await _worker.ReachesAsync(task, runs ? TaskState.Running : TaskState.Failed);
+        Assert.Equal(runs ? 1 : 0, (await _worker.ContainersAsync()).Count);
+
+        void Assign(bool hasOption)
+        {
+            var options = hasOption ? new Dictionary<string, string> { ["com.docker.network.bridge.name"] = "br0" } : [];
+            _worker.Node.Networks.Assign([new AssignedNetwork(new Gantry.Model.Networks.NetworkSpec("shop_default") { Options = options }, "shop", "10.128.0.0/25", [])]);
+        }
+    }
+
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
 
     private AssignedTask OnNetwork(string name)

@@ -7,7 +7,7 @@ namespace Gantry.Manager.Security;
 /// The folder of keys beside the store. The data key encrypts secrets and is itself encrypted with the master key, so
 /// that the master key can be changed without re-encrypting the secrets.
 /// </summary>
-internal sealed class KeyStore
+internal sealed class EncryptionKeyStore
 {
     private const string MasterFile = "master.key";
 
@@ -19,18 +19,18 @@ internal sealed class KeyStore
     /// <summary>Replaces the two files above: the salt, then the data keys, encrypted with a key from a passphrase.</summary>
     private const string ProtectedFile = "protected.key";
 
-    private KeyStore(string path) => Path = path;
+    private EncryptionKeyStore(string path) => Path = path;
 
     public string Path { get; }
 
     /// <summary>Whether the data key is encrypted with a passphrase.</summary>
     public bool HasPassphrase => File.Exists(PathOf(ProtectedFile));
 
-    public static KeyStore In(string dataDirectory)
+    public static EncryptionKeyStore In(string dataDirectory)
     {
         var path = System.IO.Path.Combine(dataDirectory, "keys");
         Directory.CreateDirectory(path, OwnerOnly);
-        return new KeyStore(path);
+        return new EncryptionKeyStore(path);
     }
 
     /// <returns>Null when there is no data key yet.</returns>

@@ -3,11 +3,11 @@ using Gantry.Manager.Security;
 namespace Gantry.Tests.Manager.Security;
 
 /// <summary>The keys of secrets on disk: beside their master key, or encrypted with a passphrase.</summary>
-public sealed class KeyStoreTests : IDisposable
+public sealed class EncryptionKeyStoreTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-keys-");
 
-    private KeyStore Keys => KeyStore.In(_folder.FullName);
+    private EncryptionKeyStore Keys => EncryptionKeyStore.In(_folder.FullName);
 
     private IEnumerable<string> Files => Directory.EnumerateFiles(Keys.Path).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal);
 

@@ -7,7 +7,7 @@ namespace Gantry.Model.Api;
 /// <summary>What a change did, or with <c>dryRun=true</c> would do.</summary>
 /// <param name="DeploymentId">The deployment to follow for progress. Null: nothing to do, or a dry run.</param>
 /// <param name="Revision">Cluster revision that contains the change.</param>
-public sealed record ChangeResponse(DeploymentId? DeploymentId, string Revision, StackChangePlan Plan, IReadOnlyList<string> Warnings);
+public sealed record StackChangeResponse(DeploymentId? DeploymentId, string Revision, StackChangePlan Plan, IReadOnlyList<string> Warnings);
 
 /// <summary>The effects of a change on a stack, computed by the same functions that carry it out.</summary>
 public sealed record StackChangePlan(

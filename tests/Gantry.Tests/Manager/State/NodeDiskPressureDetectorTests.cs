@@ -2,7 +2,7 @@ using Gantry.Manager.State;
 
 namespace Gantry.Tests.Manager.State;
 
-public sealed class DiskPressureDetectorTests
+public sealed class NodeDiskPressureDetectorTests
 {
     [Theory]
     [InlineData(false, 94, false)]
@@ -10,10 +10,10 @@ public sealed class DiskPressureDetectorTests
     [InlineData(true, 90, true)]
     [InlineData(true, 89, false)]
     public void A_disk_is_full_from_95_percent_on_and_has_room_again_below_90(bool wasFull, long used, bool isFull) =>
-        Assert.Equal(isFull, DiskPressureDetector.IsFull(wasFull, used, 100));
+        Assert.Equal(isFull, NodeDiskPressureDetector.IsFull(wasFull, used, 100));
 
     [Theory]
     [InlineData(0, 100)]
     [InlineData(100, 0)]
-    public void One_of_which_a_number_is_not_known_is_not(long used, long size) => Assert.False(DiskPressureDetector.IsFull(wasFull: true, used, size));
+    public void One_of_which_a_number_is_not_known_is_not(long used, long size) => Assert.False(NodeDiskPressureDetector.IsFull(wasFull: true, used, size));
 }
