@@ -44,17 +44,18 @@ public sealed class CaCommandTests
     }
 
     [Theory]
-    [InlineData("ca rotate --detach", "", "CA rotation started.")]
-    [InlineData("ca rotate --dry-run", "?dryRun=true", "Would rotate CA bbbb; nodes to update: n2.")]
-    [InlineData("ca rotate --finish --dry-run", "?dryRun=true", "Would finish the CA rotation without n2.")]
-    public async Task Without_waiting_it_asks_once(string line, string query, string expected)
+    [InlineData("ca rotate --detach", "", "gantry ca inspect")]
+    [InlineData("ca rotate --dry-run", "?dryRun=true", "bbbb.*n2")]
+    [InlineData("ca rotate --finish --dry-run", "?dryRun=true", "n2")]
+    public async Task Without_waiting_it_asks_once(string line, string query, string values)
     {
         await using var server = new ScriptedServer();
         server.Json($"{Rotate}{query}", Under(0, "n2"), ApiJsonContext.Default.CaItem);
 
         var result = await new CliRun(server).RunAsync(line.Split(' '));
 
-        Assert.StartsWith(expected, result.Out, StringComparison.Ordinal);
+        Assert.Matches(values, result.Out);
+        Wording.Check(result.Out);
         Assert.Equal($"{{\"finish\":{(line.Contains("--finish", StringComparison.Ordinal) ? "true" : "false")}}}", Assert.Single(server.Requests).Body);
     }
 

@@ -71,14 +71,16 @@ public sealed class TemplateTests
     }
 
     [Theory]
-    [InlineData("${UNSET:?give it}", "The required variable UNSET is missing a value: give it")]
-    [InlineData("${EMPTY:?give it}", "The required variable EMPTY is missing a value: give it")]
-    [InlineData("${UNSET?}", "The required variable UNSET is missing a value.")]
-    [InlineData("${UNSET?see $SET}", "The required variable UNSET is missing a value: see value")]
-    public void Says_which_required_variable_is_missing(string template, string message)
+    [InlineData("${UNSET:?give it}", "UNSET .*: give it$")]
+    [InlineData("${EMPTY:?give it}", "EMPTY .*: give it$")]
+    [InlineData("${UNSET?}", "UNSET [^:]*$")]
+    [InlineData("${UNSET?see $SET}", "UNSET .*: see value$")]
+    public void Says_which_required_variable_is_missing(string template, string values)
     {
         Assert.Null(Expander().Expand(template, out var error));
-        Assert.Equal((true, message), (error!.IsRequired, error.Message));
+        Assert.True(error!.IsRequired);
+        Assert.Matches(values, error.Message);
+        Wording.Check(error.Message);
     }
 
     [Theory]

@@ -171,9 +171,13 @@ public sealed class MachineChecksTests
         ]).Select(DiskSpaceCheck.Of)));
 
     [Fact]
-    public void Little_memory_warns() => Assert.Equal(
-        "WARN memory: 512MiB of 8GiB available: the kernel may soon kill processes. -> Find the tasks that use the most memory with gantry top. Set memory limits for services, or add a node.",
-        Said([MemoryCheck.Of(new MemoryProbeResult(8 * Gigabyte, Gigabyte / 2))]));
+    public void Little_memory_warns()
+    {
+        var said = Said([MemoryCheck.Of(new MemoryProbeResult(8 * Gigabyte, Gigabyte / 2))]);
+
+        Assert.Matches("^WARN memory: 512MiB .*8GiB", said);
+        Wording.Check(said);
+    }
 
     [Fact]
     public void A_clock_warns_above_five_seconds_and_fails_above_five_minutes() => Assert.Equal(

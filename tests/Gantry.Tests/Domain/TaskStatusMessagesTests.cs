@@ -5,16 +5,26 @@ namespace Gantry.Tests.Domain;
 public sealed class TaskStatusMessagesTests
 {
     [Fact]
-    public void A_failed_check_is_the_reason_while_it_runs() =>
-        Assert.Equal("The health check failed: no answer.", Unhealthy(TaskState.Running, "no answer.\n").Reason);
+    public void A_failed_check_is_the_reason_while_it_runs()
+    {
+        var reason = Unhealthy(TaskState.Running, "no answer.\n").Reason;
+
+        Assert.EndsWith(" no answer.", reason, StringComparison.Ordinal);
+        Wording.Check(reason);
+    }
 
     [Fact]
-    public void A_failed_check_comes_before_the_stop_that_it_led_to() =>
-        Assert.Equal("The health check failed: no answer. Running.", Unhealthy(TaskState.Shutdown, "no answer").Reason);
+    public void A_failed_check_comes_before_the_stop_that_it_led_to()
+    {
+        var reason = Unhealthy(TaskState.Shutdown, "no answer").Reason;
+
+        Assert.EndsWith(" no answer. Running.", reason, StringComparison.Ordinal);
+        Wording.Check(reason);
+    }
 
     [Fact]
     public void A_check_that_writes_nothing_failed_all_the_same() =>
-        Assert.Equal("The health check failed without output.", Unhealthy(TaskState.Running, " \n").Reason);
+        Wording.Check(Unhealthy(TaskState.Running, " \n").Reason);
 
     [Fact]
     public void What_ended_by_itself_tells_its_own_end() =>

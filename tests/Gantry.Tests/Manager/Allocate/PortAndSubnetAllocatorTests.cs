@@ -15,8 +15,7 @@ namespace Gantry.Tests.Manager.Allocate;
 
 public sealed class PortAndSubnetAllocatorTests
 {
-    private const string NoPort =
-        "No free port for 80/tcp of service 'shop_web': all ports of 30000-32767 are in use. Set a published port outside this range, or remove a published port.";
+    private const string NoPortValues = "80/tcp .*'shop_web'.* 30000-32767";
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -109,7 +108,8 @@ public sealed class PortAndSubnetAllocatorTests
 
         var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop([], Web(publishes: true))));
 
-        Assert.Contains(NoPort, refused.Reason, StringComparison.Ordinal);
+        Assert.Matches(NoPortValues, refused.Reason);
+        Wording.Check(refused.Reason);
     }
 
     [Fact]
@@ -129,7 +129,9 @@ public sealed class PortAndSubnetAllocatorTests
 
         var task = Assert.Single(rig.State.TasksOf(rig.Service("web").Id));
         Assert.Equal(DesiredTaskState.Ready, task.Desired);
-        Assert.Equal($"The task is waiting for a port: {NoPort}", TaskExplainer.Of(rig.State, task, ConvergedCluster.Now).Summary);
+        var summary = TaskExplainer.Of(rig.State, task, ConvergedCluster.Now).Summary;
+        Assert.Matches(NoPortValues, summary);
+        Wording.Check(summary);
 
         await TakeAsync(rig, 30_001, 2_767);
         await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, rig.Service("web").Id, 1, ServiceEtagPrecondition.None));

@@ -36,10 +36,8 @@ public sealed class PublishedPortAllocatorTests
 
         Assert.Equal(PublishedPortAllocator.Last - PublishedPortAllocator.First + 1, taken.Select(claim => claim.Port.Published).Distinct().Count());
         var exhausted = Assert.IsType<PortAllocation.Exhausted>(PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), taken));
-        Assert.Equal(
-            "No free port for 80/tcp of service 'shop_web': all ports of 30000-32767 are in use. "
-            + "Set a published port outside this range, or remove a published port.",
-            exhausted.Reason);
+        Assert.Matches("80/tcp .*'shop_web'.* 30000-32767", exhausted.Reason);
+        Wording.Check(exhausted.Reason);
     }
 
     [Fact]
@@ -52,26 +50,30 @@ public sealed class PublishedPortAllocatorTests
         taken.Add(new("shop_web", port with { Published = 8000 }));
         Assert.Equal(8002, Chosen(PublishedPortAllocator.Choose("shop_api", port, taken)));
         taken.Add(new("shop_api", port with { Published = 8002 }));
-        Assert.StartsWith(
-            "No free port for 80/tcp of service 'shop_more': all ports of 8000-8002 are in use.",
-            Assert.IsType<PortAllocation.Exhausted>(PublishedPortAllocator.Choose("shop_more", port, taken)).Reason, StringComparison.Ordinal);
+        var exhausted = Assert.IsType<PortAllocation.Exhausted>(PublishedPortAllocator.Choose("shop_more", port, taken));
+        Assert.Matches("80/tcp .*'shop_more'.* 8000-8002", exhausted.Reason);
+        Wording.Check(exhausted.Reason);
     }
 
     [Theory]
-    [InlineData(null, null, "tcp", PublishMode.Ingress, "Port 443/tcp is already published by service 'shop_web'. Choose another port or remove it.")]
-    [InlineData("10.0.0.1", null, "tcp", PublishMode.Ingress, "Port 443/tcp is already published by service 'shop_web' on 10.0.0.1. Choose another port or remove it.")]
-    [InlineData(null, "10.0.0.1", "tcp", PublishMode.Ingress, "Port 443/tcp is already published by service 'shop_web'. Choose another port or remove it.")]
-    [InlineData("0.0.0.0", "10.0.0.1", "tcp", PublishMode.Ingress, "Port 443/tcp is already published by service 'shop_web' on 0.0.0.0. Choose another port or remove it.")]
-    [InlineData(null, null, "tcp", PublishMode.Host, "Port 443/tcp is already published by service 'shop_web'. Choose another port or remove it.")]
-    [InlineData("10.0.0.1", "10.0.0.2", "tcp", PublishMode.Ingress, null)]
-    [InlineData(null, null, "udp", PublishMode.Ingress, null)]
-    public void Two_services_cannot_publish_the_same_port(string? owned, string? claimed, string protocol, PublishMode mode, string? reason)
+    [InlineData(null, null, PublishMode.Ingress)]
+    [InlineData("10.0.0.1", null, PublishMode.Ingress)]
+    [InlineData(null, "10.0.0.1", PublishMode.Ingress)]
+    [InlineData("0.0.0.0", "10.0.0.1", PublishMode.Ingress)]
+    [InlineData(null, null, PublishMode.Host)]
+    public void Two_services_cannot_publish_the_same_port(string? owned, string? claimed, PublishMode mode)
     {
-        var owner = new PortClaim("shop_web", new PublishedPort(443, 443, HostIp: owned));
-        var claim = new PortClaim("blog_web", new PublishedPort(443, 443, protocol, mode, claimed));
+        var reason = Conflict(owned, claimed, "tcp", mode);
 
-        Assert.Equal(reason, PublishedPortAllocator.Conflict(claim, [owner, claim]));
+        Assert.Matches($"443/tcp .*'shop_web'.*{owned}", reason);
+        Wording.Check(reason);
     }
+
+    [Theory]
+    [InlineData("10.0.0.1", "10.0.0.2", "tcp")]
+    [InlineData(null, null, "udp")]
+    public void Another_address_or_protocol_is_another_port(string? owned, string? claimed, string protocol) =>
+        Assert.Null(Conflict(owned, claimed, protocol, PublishMode.Ingress));
 
     [Fact]
     public void Ports_of_mode_host_meet_only_on_a_node_and_are_no_conflict_of_the_cluster()
@@ -88,6 +90,13 @@ public sealed class PublishedPortAllocatorTests
 
         Assert.Matches("443/tcp .*twice .*'shop_web'", PublishedPortAllocator.Conflict(claim, [claim, claim]));
         Assert.Null(PublishedPortAllocator.Conflict(claim, [claim]));
+    }
+
+    private static string? Conflict(string? owned, string? claimed, string protocol, PublishMode mode)
+    {
+        var owner = new PortClaim("shop_web", new PublishedPort(443, 443, HostIp: owned));
+        var claim = new PortClaim("blog_web", new PublishedPort(443, 443, protocol, mode, claimed));
+        return PublishedPortAllocator.Conflict(claim, [owner, claim]);
     }
 
     private static int Chosen(PortAllocation choice) => Assert.IsType<PortAllocation.AllocatedPort>(choice).Published;

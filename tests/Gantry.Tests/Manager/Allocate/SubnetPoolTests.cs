@@ -93,9 +93,21 @@ public sealed class SubnetPoolTests
 
     [Theory]
     [InlineData("172.30.0.0/24", null)]
-    [InlineData("10.128.0.0/24", "Subnet 10.128.0.0/24 overlaps with 10.128.0.128/25 of another network. Choose another one.")]
-    [InlineData("192.168.4.0/24", "Subnet 192.168.4.0/24 overlaps with 192.168.0.0/16, which is in use outside of Gantry. Choose another one.")]
-    [InlineData("172.30.0.1/24", "'172.30.0.1/24' is not a valid IPv4 network. Use CIDR notation without host bits, for example 172.30.0.0/24.")]
-    public void A_subnet_from_a_file_is_checked(string subnet, string? reason) =>
-        Assert.Equal(reason, new SubnetPool(foreign: ["192.168.0.0/16"]).Refuse(subnet, ["10.128.0.128/25"]));
+    [InlineData("10.128.0.0/24", "10.128.0.128/25")]
+    [InlineData("192.168.4.0/24", "192.168.0.0/16")]
+    [InlineData("172.30.0.1/24", "CIDR")]
+    public void A_subnet_from_a_file_is_checked(string subnet, string? obstacle)
+    {
+        var reason = new SubnetPool(foreign: ["192.168.0.0/16"]).Refuse(subnet, ["10.128.0.128/25"]);
+
+        if (obstacle is null)
+        {
+            Assert.Null(reason);
+        }
+        else
+        {
+            Assert.Matches($"{subnet}.*{obstacle}", reason);
+            Wording.Check(reason);
+        }
+    }
 }

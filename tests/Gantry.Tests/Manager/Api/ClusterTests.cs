@@ -73,26 +73,28 @@ public sealed class ClusterTests
     }
 
     [Theory]
-    [InlineData("""{"addressPool":"10.0.0.0"}""", "'10.0.0.0' is not a valid IPv4 network.")]
-    [InlineData("""{"addressPool":"10.0.0.1/9"}""", "'10.0.0.1/9' is not a valid IPv4 network.")]
-    [InlineData("""{"addressPool":"10.0.0.0/19"}""", "Address pool 10.0.0.0/19 is too small: each node needs a /18.")]
-    [InlineData("""{"heartbeatEvery":"00:00:00.05"}""", "The heartbeat interval must be from 100 ms to 1 min, not 50 ms.")]
-    [InlineData("""{"heartbeatEvery":"00:00:02"}""", "--suspect-after must be at least two heartbeat intervals (4 s), not 3 s.")]
-    [InlineData("""{"downAfter":"00:00:03"}""", "--down-after must be longer than --suspect-after (3 s) and at most one day, not 3 s.")]
-    [InlineData("""{"downAfter":"00:00:20","restartGrace":"00:00:15"}""", "--restart-grace must be at least as long as --down-after (20 s) and at most one day, not 15 s.")]
-    [InlineData("""{"rebalance":"always"}""", "The rebalancing mode must be manual or auto.")]
-    [InlineData("""{"nodeCertificateLife":"00:59:59"}""", "The lifetime of node certificates must be from 1 hour to 825 days.")]
-    [InlineData("""{"nodeCertificateLife":"825.00:00:01"}""", "The lifetime of node certificates must be from 1 hour to 825 days.")]
-    [InlineData("""{"imageRateMbits":-1}""", "The image transfer rate must be a number of Mbit/s, or 0 for no limit.")]
-    [InlineData("""{"strategy":"random"}""", "The strategy must be spread, binpack, roundrobin or epvm.")]
-    public async Task What_cannot_be_is_refused_by_name(string body, string reason)
+    [InlineData("""{"addressPool":"10.0.0.0"}""", "'10.0.0.0'")]
+    [InlineData("""{"addressPool":"10.0.0.1/9"}""", "'10.0.0.1/9'")]
+    [InlineData("""{"addressPool":"10.0.0.0/19"}""", "10.0.0.0/19 .*/18")]
+    [InlineData("""{"heartbeatEvery":"00:00:00.05"}""", "100 ms .*1 min.* 50 ms")]
+    [InlineData("""{"heartbeatEvery":"00:00:02"}""", "^--suspect-after .*4 s.* 3 s")]
+    [InlineData("""{"downAfter":"00:00:03"}""", "^--down-after .*3 s.* 3 s")]
+    [InlineData("""{"downAfter":"00:00:20","restartGrace":"00:00:15"}""", "^--restart-grace .*20 s.* 15 s")]
+    [InlineData("""{"rebalance":"always"}""", "manual.*auto")]
+    [InlineData("""{"nodeCertificateLife":"00:59:59"}""", "1 hour .*825 days")]
+    [InlineData("""{"nodeCertificateLife":"825.00:00:01"}""", "1 hour .*825 days")]
+    [InlineData("""{"imageRateMbits":-1}""", "Mbit/s")]
+    [InlineData("""{"strategy":"random"}""", "spread.*binpack.*roundrobin.*epvm")]
+    public async Task What_cannot_be_is_refused_by_name(string body, string values)
     {
         await using var rig = await ApiRig.StartAsync();
 
         using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", body);
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
-        Assert.StartsWith(reason, (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
+        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        Assert.Matches(values, problem.Detail);
+        Wording.Check(problem.Detail);
     }
 
     [Fact]

@@ -27,23 +27,22 @@ public sealed class DriftTests
         var changed = await StrictAsync(rig);
         await rig.WhenThroughAsync();
         var again = await StrictAsync(rig);
-        var planned = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, "?dryRun=true"), ApiJsonContext.Default.ChangeResponse);
+        var planned = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, "?dryRun=true"), ApiJsonContext.Default.StackChangeResponse);
 
         Assert.Null(again.DeploymentId);
         Assert.All([changed, again, planned], answer =>
         {
-            Assert.Equal(
-                [
-                    "Network shop_back exists with options that differ from the compose file on n1 (internal: false → true; options: +com.docker.network.driver.mtu) and is used unchanged. "
-                    + "To recreate it, remove the stack with 'gantry stack rm shop' and deploy it again.",
-                    "Volume shop_data exists with options that differ from the compose file on n1 (options: +o +type) and is used unchanged, with its data. "
-                    + "To recreate it, save its data, remove the stack and its volumes with 'gantry stack rm --volumes shop', and deploy again.",
-                ],
-                answer.Warnings);
-            Assert.Equal(
-                (PlannedChangeType.None, "exists with options that differ from the compose file on n1 (options: +o +type) and is used unchanged"),
-                (Assert.Single(answer.Plan.Volumes).Kind, answer.Plan.Volumes[0].Note));
-            Assert.StartsWith("exists with options that differ from the compose file on n1 (internal:", Assert.Single(answer.Plan.Networks).Note, StringComparison.Ordinal);
+            Assert.Equal(2, answer.Warnings.Count);
+            Assert.Matches(@"shop_back .* n1 \(internal: false → true; options: \+com.docker.network.driver.mtu\).*'gantry stack rm shop'", answer.Warnings[0]);
+            Wording.Check(answer.Warnings[0], "network");
+            Assert.Matches(@"shop_data .* n1 \(options: \+o \+type\).*'gantry stack rm --volumes shop'", answer.Warnings[1]);
+            Wording.Check(answer.Warnings[1], "volume");
+            var (network, volume) = (Assert.Single(answer.Plan.Networks), Assert.Single(answer.Plan.Volumes));
+            Assert.Equal(PlannedChangeType.None, volume.Kind);
+            Assert.Contains("n1 (options: +o +type)", volume.Note, StringComparison.Ordinal);
+            Wording.Check(volume.Note, "volume note");
+            Assert.Contains("n1 (internal:", network.Note, StringComparison.Ordinal);
+            Wording.Check(network.Note, "network note");
         });
     }
 
@@ -74,7 +73,7 @@ public sealed class DriftTests
 
         var answer = await ApiRig.ReadAsync(
             await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back]}}\nnetworks: {back: {ipam: {config: [{subnet: 10.20.0.0/24}]}}}"),
-            ApiJsonContext.Default.ChangeResponse);
+            ApiJsonContext.Default.StackChangeResponse);
 
         Assert.Contains("(subnet: 10.128.0.0/25 → 10.20.0.0/24)", Assert.Single(answer.Warnings), StringComparison.Ordinal);
     }
@@ -84,7 +83,7 @@ public sealed class DriftTests
     {
         await using var rig = await MadeAsync(PlainNetwork, PlainVolume with { Labels = new Dictionary<string, string> { ["theirs"] = "1" } }, "shop_data");
 
-        var answer = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.ChangeResponse);
+        var answer = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.StackChangeResponse);
 
         Assert.Contains("on n1 (options: +o +type)", answer.Warnings[1], StringComparison.Ordinal);
         Assert.Contains("'docker volume rm shop_data' on n1", answer.Warnings[1], StringComparison.Ordinal);
@@ -104,9 +103,9 @@ public sealed class DriftTests
     private static async Task SayAsync(ApiRig rig, NetworkSpec network, VolumeSpec volume, params string[] foreign) => await rig.Store.UpdateAsync(
         tx => tx.Put(tx.State.FindNode("n1")! with { MadeNetworks = [network], MadeVolumes = [volume], ForeignVolumes = foreign }), Ct);
 
-    private static async Task<ChangeResponse> StrictAsync(ApiRig rig)
+    private static async Task<StackChangeResponse> StrictAsync(ApiRig rig)
     {
         var body = JsonSerializer.Serialize(ApiRig.Compose(Web) with { Strict = true }, ApiJsonContext.Default.DeployRequest);
-        return await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body), ApiJsonContext.Default.ChangeResponse);
+        return await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body), ApiJsonContext.Default.StackChangeResponse);
     }
 }

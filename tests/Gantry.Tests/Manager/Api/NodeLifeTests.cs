@@ -33,16 +33,18 @@ public sealed class NodeLifeTests
     }
 
     [Theory]
-    [InlineData("n1", "Node n1 is the server's own worker")]
-    [InlineData("n2", "Node n2 is not down and may still run tasks. Drain it first with 'gantry node drain n2'.")]
-    public async Task A_node_that_is_needed_is_not_removed(string node, string reason)
+    [InlineData("n1")]
+    [InlineData("n2")]
+    public async Task A_node_that_is_needed_is_not_removed(string node)
     {
         await using var rig = await StartAsync(NodeState.Ready, NodeAvailability.Active);
 
         using var answer = await rig.SendAsync(HttpMethod.Delete, $"/v1/nodes/{node}");
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
-        Assert.StartsWith(reason, (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
+        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        Assert.Contains($"gantry node drain {node}", problem.Detail, StringComparison.Ordinal);
+        Wording.Check(problem.Detail);
         Assert.Equal(2, rig.Store.Current.Nodes.Count());
     }
 

@@ -28,7 +28,7 @@ public sealed class ResolveImageTests
 
         using var answer = await PutAsync(rig, request with { Bundle = request.Bundle with { RegistryLogins = [new RegistryLogin("r.example", "sent", "p")] } });
 
-        await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse);
+        await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
         Assert.Equal(
             [(WorkerStreamType.ResolveImage, "r.example/web:1", "sent"), (WorkerStreamType.ResolveImage, "web:1", "stored")],
             _asked.Select(r => (r.Kind, r.Image, r.Login?.Username)).OrderBy(r => r.Image));
@@ -42,9 +42,9 @@ public sealed class ResolveImageTests
         await WhenDoneAsync(rig);
 
         using var dry = await PutAsync(rig, Always, "?dryRun=true");
-        var planned = await ApiRig.ReadAsync(dry, ApiJsonContext.Default.ChangeResponse);
+        var planned = await ApiRig.ReadAsync(dry, ApiJsonContext.Default.StackChangeResponse);
         using var real = await PutAsync(rig, Always);
-        var done = await ApiRig.ReadAsync(real, ApiJsonContext.Default.ChangeResponse);
+        var done = await ApiRig.ReadAsync(real, ApiJsonContext.Default.StackChangeResponse);
         await WhenDoneAsync(rig);
         using var again = await PutAsync(rig, Always);
 
@@ -52,7 +52,7 @@ public sealed class ResolveImageTests
         Assert.Equal(
             [(PlannedChangeType.Replace, "image web:1 now resolves to sha256:111111111111… in its registry"), (PlannedChangeType.Replace, "image r.example/web:1 now resolves to sha256:111111111111… in its registry")],
             done.Plan.Services.Select(s => (s.Kind, Assert.Single(s.Reasons))));
-        Assert.True((await ApiRig.ReadAsync(again, ApiJsonContext.Default.ChangeResponse)).Plan.IsEmpty);
+        Assert.True((await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan.IsEmpty);
         Assert.Equal([$"r.example/web@{One}", $"web@{One}"], await IdentitiesAsync(rig));
     }
 
@@ -63,7 +63,7 @@ public sealed class ResolveImageTests
 
         using var answer = await PutAsync(rig, Always);
 
-        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse);
+        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
         Assert.NotNull(change.DeploymentId);
         Assert.Equal(2, change.Warnings.Count);
         Assert.StartsWith("Could not resolve image r.example/web:1 to a digest in its registry", change.Warnings[0], StringComparison.Ordinal);
@@ -83,18 +83,26 @@ public sealed class ResolveImageTests
     }
 
     [Theory]
-    [InlineData("", "Node n1 did not respond. If it runs an older version of Gantry than this server, upgrade it.")]
-    [InlineData("{\"dig", "Node n1 could not query the registry: ")]
-    [InlineData(null, "Node n1 could not query the registry: No worker for ResolveImage.")]
-    public async Task A_worker_that_cannot_say_it_is_a_warning(string? said, string reason)
+    [InlineData("", "n1 .*upgrade")]
+    [InlineData(null, "n1 .*No worker for ResolveImage")]
+    public async Task A_worker_that_cannot_say_it_is_a_warning(string? said, string values)
     {
-        await using var rig = await ApiRig.StartAsync();
-        if (said is not null)
-            rig.Worker = _ => new MemoryStream(System.Text.Encoding.UTF8.GetBytes(said));
+        var warning = await WarningAsync(said);
 
-        using var answer = await PutAsync(rig, Always);
+        Assert.Matches(values, warning);
+        Wording.Check(warning);
+    }
 
-        Assert.Contains(reason, (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse)).Warnings[0], StringComparison.Ordinal);
+    [Fact]
+    public async Task An_answer_that_breaks_off_is_a_warning()
+    {
+        var warning = await WarningAsync("{\"dig");
+
+        // After the colon come the words of the JSON reader, which change with .NET.
+        var ours = warning.Split(": ")[0];
+        Assert.Contains(" n1 ", ours, StringComparison.Ordinal);
+        Assert.NotEqual(ours, warning);
+        Wording.Check(ours);
     }
 
     [Theory]
@@ -106,7 +114,7 @@ public sealed class ResolveImageTests
 
         using var answer = await PutAsync(rig, Always with { ResolveImage = resolve });
 
-        Assert.Empty((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse)).Warnings);
+        Assert.Empty((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).Warnings);
         Assert.Empty(_asked);
     }
 
@@ -118,14 +126,14 @@ public sealed class ResolveImageTests
         (await PutAsync(rig, request)).Dispose();
         await WhenDoneAsync(rig);
         using var again = await PutAsync(rig, request);
-        Assert.True((await ApiRig.ReadAsync(again, ApiJsonContext.Default.ChangeResponse)).Plan.IsEmpty);
+        Assert.True((await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan.IsEmpty);
 
         rig.Worker = _ => new MemoryStream(JsonWithoutDefaults.WriteBytes(new ResolvedImage("sha256:2222222222222222222222")));
         using var never = await PutAsync(rig, request with { ResolveImage = ImageTagResolutionMode.Never }, "?dryRun=true");
         using var moved = await PutAsync(rig, request);
 
         Assert.DoesNotContain("sha256:2222", await never.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
-        var changed = Assert.Single((await ApiRig.ReadAsync(moved, ApiJsonContext.Default.ChangeResponse)).Plan.Services, s => s.Kind != PlannedChangeType.None);
+        var changed = Assert.Single((await ApiRig.ReadAsync(moved, ApiJsonContext.Default.StackChangeResponse)).Plan.Services, s => s.Kind != PlannedChangeType.None);
         Assert.Equal(("web", "image web:1 now resolves to sha256:222222222222… in its registry"), (changed.Service, Assert.Single(changed.Reasons)));
     }
 
@@ -140,7 +148,7 @@ public sealed class ResolveImageTests
         Assert.Equal([$"web@{One}"], await IdentitiesAsync(rig));
 
         using var answer = await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { ResolveImage = ImageTagResolutionMode.Never });
-        var change = Assert.Single((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ChangeResponse)).Plan.Services);
+        var change = Assert.Single((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).Plan.Services);
         await WhenDoneAsync(rig);
 
         Assert.Equal((PlannedChangeType.Update, "image web:1: each node now runs its own local image with this name"), (change.Kind, Assert.Single(change.Reasons)));
@@ -172,6 +180,16 @@ public sealed class ResolveImageTests
             return new MemoryStream(request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(answer) : []);
         };
         return rig;
+    }
+
+    private static async Task<string> WarningAsync(string? said)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        if (said is not null)
+            rig.Worker = _ => new MemoryStream(System.Text.Encoding.UTF8.GetBytes(said));
+
+        using var answer = await PutAsync(rig, Always);
+        return (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).Warnings[0];
     }
 
     private static Task<HttpResponseMessage> PutAsync(ApiRig rig, DeployRequest request, string query = "") =>

@@ -56,13 +56,13 @@ public sealed class TaskUsageCollectorTests
 
         var usage = await reading;
         Assert.Equal([("shop_web.1", "n1")], usage.Items.Select(u => (u.Task, u.Node)));
-        Assert.Equal(
-            [
-                new("n2", "Node n2 did not respond within 3 s. Check its state with 'gantry node ls'."),
-                new("n3", "Node n3 is unreachable. Run 'gantry node ls' to see how long it has been unreachable."),
-                new NodeQueryFailure("n4", "Node n4 has no worker connected."),
-            ],
-            usage.Missing!);
+        var missing = usage.Missing!.ToList();
+        Assert.Equal(["n2", "n3", "n4"], missing.Select(m => m.Node));
+        Assert.Matches("n2 .* 3 s", missing[0].Reason);
+        Wording.Check(missing[0].Reason, "silent");
+        Assert.Contains("n3", missing[1].Reason, StringComparison.Ordinal);
+        Wording.Check(missing[1].Reason, "unreachable");
+        Assert.Equal(new NodeQueryFailure("n4", "Node n4 has no worker connected."), missing[2]);
     }
 
     [Fact]

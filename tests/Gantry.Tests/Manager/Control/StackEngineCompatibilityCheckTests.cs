@@ -46,13 +46,20 @@ public sealed class StackEngineCompatibilityCheckTests
         await rig.AddNodeAsync("a", ReportedNodeProperties.Unknown with { EngineApiVersion = first });
         await rig.AddNodeAsync("b", ReportedNodeProperties.Unknown with { EngineApiVersion = second });
         var web = Web() with { Container = Web().Container with { HealthCheck = new HealthCheck(["CMD", "true"], StartInterval: TimeSpan.FromSeconds(1)) } };
-        string[] warnings = older is null ? [] : [$"Service 'web': healthcheck.start_interval needs Docker API 1.44 (Docker Engine 25.0) and is ignored on older nodes ({older}): there, starting containers are checked every healthcheck.interval."];
+        string[] warnings = [];
 
         var strict = await rig.ApplyAsync(context => ChangeRig.Deployer().Apply(context, new PreparedStackDeployment(Shop(web), [], [], Prune: true, StackEtagPrecondition.None) { IsStrict = true }));
         if (older is null)
+        {
             Assert.IsType<StackChangeOutcome.DeploymentStarted>(strict);
+        }
         else
-            Assert.Equal(warnings, Assert.IsType<StackChangeOutcome.InvalidCompose>(strict).Problems);
+        {
+            var problem = Assert.Single(Assert.IsType<StackChangeOutcome.InvalidCompose>(strict).Problems);
+            Assert.Matches($@"'web'.* healthcheck\.start_interval .* 1\.44 .*\({older}\)", problem);
+            Wording.Check(problem);
+            warnings = [problem];
+        }
 
         Assert.Equal(warnings, (await rig.DeployAsync(Shop(web))).Warnings);
         Assert.Equal(warnings, (await rig.DeployAsync(Shop(web))).Warnings);

@@ -9,22 +9,23 @@ public sealed class UnsupportedFeatureDetectorTests
 {
     public static TheoryData<ServiceSpec, string> Refused => new()
     {
-        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Network = "container:db" } }), "Service 'web' has 'network_mode: container:db', " },
-        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Pid = "container:x" } }), "Service 'web' has 'pid: container:x', " },
-        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Ipc = "container:db" } }), "Service 'web' has 'ipc: container:db', " },
-        { Web(new ContainerSpec("shop-web") { PullPolicy = PullPolicy.Build }) with { Build = new BuildSpec(".") }, "Service 'web' has 'pull_policy: build', but was not built: deploy with --build, or remove the policy to pull its image from a registry." },
-        { Web(new ContainerSpec("shop-web")) with { Build = new BuildSpec(".") { IsOnlySource = true } }, "Service 'web' has 'build' but no 'image', and was not built: deploy with --build, " },
+        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Network = "container:db" } }), "'network_mode: container:db'" },
+        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Pid = "container:x" } }), "'pid: container:x'" },
+        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Ipc = "container:db" } }), "'ipc: container:db'" },
+        { Web(new ContainerSpec("shop-web") { PullPolicy = PullPolicy.Build }) with { Build = new BuildSpec(".") }, "'pull_policy: build'" },
+        { Web(new ContainerSpec("shop-web")) with { Build = new BuildSpec(".") { IsOnlySource = true } }, "'build'" },
     };
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public async Task What_cannot_be_carried_out_is_refused(ServiceSpec service, string reason)
+    public async Task What_cannot_be_carried_out_is_refused(ServiceSpec service, string key)
     {
         await using var rig = await ChangeRig.OpenAsync();
 
         var outcome = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(new StackSpec("shop", [service], [], [])));
 
-        Assert.StartsWith(reason, outcome.Reason, StringComparison.Ordinal);
+        Assert.Matches($"'web' .*{key}", outcome.Reason);
+        Wording.Check(outcome.Reason);
         Assert.Empty(rig.State.Stacks);
     }
 

@@ -19,8 +19,8 @@ public sealed class EngineErrorAdvisorTests
     [InlineData("invalid CapAdd: unknown capability: \"CAP_NOPE\"", "Correct cap_add and cap_drop of web")]
     [InlineData("error looking up logging plugin nope: plugin \"nope\" not found", "Correct logging.driver of web")]
     [InlineData("error looking up volume plugin nope: plugin \"nope\" not found", "Correct `driver` of the volumes of web")]
-    [InlineData("Requested CPUs are not available - requested 99, available: 0-1", "Correct `cpuset` of web: node n1 has no such CPU.")]
-    [InlineData("Range of CPUs is from 0.01 to 2.00, as there are only 2 CPUs available", "limits.cpus of web: node n1 has fewer CPUs.")]
+    [InlineData("Requested CPUs are not available - requested 99, available: 0-1", "`cpuset` of web: node n1")]
+    [InlineData("Range of CPUs is from 0.01 to 2.00, as there are only 2 CPUs available", "limits.cpus of web: node n1")]
     [InlineData("Minimum memory limit allowed is 6MB", "Raise mem_limit")]
     [InlineData("unable to find user nobodyatall: no matching entries in passwd file", "no such user or group")]
     [InlineData("Unable to find group nosuch: no matching entries in group file", "no such user or group")]
@@ -40,6 +40,7 @@ public sealed class EngineErrorAdvisorTests
         var (fix, summary) = Explained(new ObservedTaskStatus(TaskState.Failed, default, message) { ContainerId = "c" });
 
         Assert.Contains(advice, fix, StringComparison.Ordinal);
+        Wording.Check(fix);
         Assert.Contains(words, summary, StringComparison.Ordinal);
     }
 

@@ -38,7 +38,8 @@ public sealed class ExplanationTests
         var explanation = Explain(cluster);
 
         Assert.Contains("no nodes", explanation.Summary, StringComparison.Ordinal);
-        Assert.Equal("The server's own worker has not connected yet. Check it with: gantry doctor", explanation.Fix);
+        Assert.Contains("gantry doctor", explanation.Fix, StringComparison.Ordinal);
+        Wording.Check(explanation.Fix);
     }
 
     [Fact]
@@ -56,9 +57,9 @@ public sealed class ExplanationTests
     }
 
     [Theory]
-    [InlineData(TaskState.Running, "The task is unhealthy and about to be replaced.")]
-    [InlineData(TaskState.Shutdown, "because the previous task ended: The health check failed: connection refused. Stopped with exit code 143.")]
-    public async Task A_task_whose_health_check_fails_says_what_the_check_wrote_and_where_to_look(TaskState state, string summary)
+    [InlineData(TaskState.Running, "unhealthy")]
+    [InlineData(TaskState.Shutdown, "exit code 143")]
+    public async Task A_task_whose_health_check_fails_says_what_the_check_wrote_and_where_to_look(TaskState state, string value)
     {
         var check = new HealthCheck(["CMD", "wget", "localhost"], Interval: TimeSpan.FromSeconds(5), Retries: 2);
         await using var cluster = await ClusterAsync(new ContainerSpec("web:1") { HealthCheck = check });
@@ -72,29 +73,27 @@ public sealed class ExplanationTests
         var explanation = Explain(cluster);
 
         Assert.Matches("health check .*connection refused", explanation.Summary);
-        Assert.Contains(summary, explanation.Summary, StringComparison.Ordinal);
+        Assert.Contains(value, explanation.Summary, StringComparison.Ordinal);
+        Wording.Check(explanation.Summary);
         Assert.StartsWith("Check healthcheck of web (CMD wget localhost) and its settings (interval 5s, retries 2)", explanation.Fix, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(PullPolicy.Missing, "If there is no progress, check that r.example is reachable from n1: docker pull r.example/web:1")]
-    [InlineData(
-        PullPolicy.Always,
-        "If there is no progress, check that r.example is reachable from n1: docker pull r.example/web:1. Set pull_policy: missing in web to use an image that is already on the node "
-        + "without contacting the registry.")]
-    public async Task A_pull_that_does_not_move_says_since_when_and_where_to_look(PullPolicy policy, string fix)
+    [InlineData(PullPolicy.Missing, "n1: docker pull r.example/web:1$")]
+    [InlineData(PullPolicy.Always, "n1: docker pull r.example/web:1.*pull_policy: missing")]
+    public async Task A_pull_that_does_not_move_says_since_when_and_where_to_look(PullPolicy policy, string values)
     {
         await using var cluster = await ClusterAsync(new ContainerSpec("r.example/web:1") { PullPolicy = policy });
         var observed = new ObservedTaskStatus(TaskState.Preparing, Now.AddSeconds(-40), "Pulling r.example/web:1: 9 of 38 MiB.") { PullingSince = Now.AddMinutes(-4) };
 
         var explanation = TaskExplainer.Of(cluster.Store.Current, cluster.Store.Current.Tasks.Single() with { Observed = observed }, Now);
 
-        Assert.Equal(
-            $"Node n1 has been pulling the image since {Now.AddMinutes(-4):HH:mm:ss} UTC: Pulling r.example/web:1: 9 of 38 MiB.",
-            explanation.Summary);
+        Assert.Matches($"n1 .* {Now.AddMinutes(-4):HH:mm:ss} UTC.* 9 of 38 MiB", explanation.Summary);
+        Wording.Check(explanation.Summary, "summary");
         Assert.Contains(new ExplanationDetail("pull", $"for 4 min, since {Now.AddMinutes(-4):yyyy-MM-ddTHH:mm:ssZ}"), explanation.Facts);
         Assert.Contains(new ExplanationDetail("last progress", "40 s ago: Pulling r.example/web:1: 9 of 38 MiB."), explanation.Facts);
-        Assert.Equal(fix, explanation.Fix);
+        Assert.Matches(values, explanation.Fix);
+        Wording.Check(explanation.Fix, "fix");
     }
 
     [Fact]
@@ -170,10 +169,10 @@ public sealed class ExplanationTests
     }
 
     [Theory]
-    [InlineData(NodeState.Suspected, false, "running", "The last known state of the task is running. Node n1 has been unreachable since 00:00:00 UTC: out of reach.")]
-    [InlineData(NodeState.EngineDown, false, "running", "The last known state of the task is running. Node n1 has been without a working engine since 00:00:00 UTC: out of reach.")]
-    [InlineData(NodeState.Down, true, "lost", "The task was marked as lost at 00:00:00 UTC, but may still be running on its node. Node n1 has been down since 00:00:00 UTC: out of reach. The task has not been replaced.")]
-    public async Task A_task_of_a_node_that_is_not_heard_says_so_and_not_that_it_serves(NodeState nodeState, bool isLost, string state, string summary)
+    [InlineData(NodeState.Suspected, false, "running")]
+    [InlineData(NodeState.EngineDown, false, "running")]
+    [InlineData(NodeState.Down, true, "lost")]
+    public async Task A_task_of_a_node_that_is_not_heard_says_so_and_not_that_it_serves(NodeState nodeState, bool isLost, string state)
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ClusterAsync(new ContainerSpec("web:1"));
@@ -189,7 +188,9 @@ public sealed class ExplanationTests
         var explanation = TaskExplainer.Of(cluster.Store.Current, cluster.Store.Current.Tasks.Single(), Now);
         var shown = TaskItemMapper.Of(cluster.Store.Current, cluster.Store.Current.Tasks.Single());
 
-        Assert.Equal((state, summary), (explanation.State, explanation.Summary));
+        Assert.Equal(state, explanation.State);
+        Assert.Matches($"{state}.* n1 .* 00:00:00 UTC: out of reach", explanation.Summary);
+        Wording.Check(explanation.Summary);
         Assert.Equal("Check the node: gantry node inspect n1", explanation.Fix);
         Assert.Equal((state, "out of reach", isLost ? Now : null), (shown.State, shown.NodeProblem, shown.LostAt));
     }

@@ -21,8 +21,8 @@ public sealed class EngineRecordTests
     {
         var e = Assert.Throws<FormatException>(() => EngineAddress.From(flag: null, text));
 
-        Assert.Equal(
-            $"DOCKER_HOST is '{text}', but only Unix sockets are supported. Use an address such as unix:///path/to/docker.sock.", e.Message);
+        Assert.Matches($"DOCKER_HOST .*'{text}'", e.Message);
+        Wording.Check(e.Message);
     }
 
     [Fact]

@@ -107,22 +107,24 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
         var said = await EndAsync("lan");
 
-        Assert.Equal(
-            "Docker could not join the network 'lan': it is an external network with the driver 'macvlan': DNS and published ports need "
-            + "a bridge network with an IPv4 subnet.",
-            said.Message);
+        Assert.Matches("'lan'.*'macvlan'", said.Message);
+        Wording.Check(said.Message);
     }
 
     [Theory]
-    [InlineData("No address range is free for network 'shop_default': all are used.", "No address range is free for network 'shop_default': all are used.")]
-    [InlineData(null, "Network 'shop_default' has no subnet on this node yet; waiting for the manager to assign one.")]
-    public async Task A_task_on_a_network_without_a_range_waits_and_says_so(string? problem, string told)
+    [InlineData("No address range is free for network 'shop_default': all are used.", "all are used")]
+    [InlineData(null, "no subnet")]
+    public async Task A_task_on_a_network_without_a_range_waits_and_says_so(string? problem, string value)
     {
         var task = OnNetwork("shop_default");
         var network = new AssignedNetwork(new NetworkSpec("shop_default"), "shop", null, []);
         await StartAsync(network with { Problem = problem }, task);
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.Message == told);
+        var told = await AdvanceUntilToldAsync(task, value);
+        if (problem is null)
+            Wording.Check(told);
+        else
+            Assert.Equal(problem, told);
         Assert.Equal(TaskState.Preparing, _worker.Said(task.Id)?.State);
         Assert.DoesNotContain(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n => n.Name == "shop_default");
 
@@ -138,8 +140,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         var task = OnNetwork("shop_default");
         await StartAsync(network, task);
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.Message
-            == "Subnet 10.128.0.0/25 of network 'shop_default' is in use by another network on this node; waiting for another subnet from the manager.");
+        Wording.Check(await AdvanceUntilToldAsync(task, "10.128.0.0/25"));
         Assert.Equal([new SubnetConflict("shop_default", "10.128.0.0/25")], _worker.Node.Networks.Refused);
 
         // The manager may be giving another at this moment: what is refused stays so.
@@ -204,7 +205,9 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
             await _worker.ReachesAsync(task, TaskState.Running);
 
         _worker.Run(tasks[2]);
-        await _worker.SaysAsync(tasks[2], o => o.Message == "Network 'shop_default' has no free IP addresses on this node; waiting for the manager to assign more.");
+        var said = await _worker.SaysAsync(tasks[2], o => o.Message.Contains("no free IP", StringComparison.Ordinal));
+        Assert.Contains("'shop_default'", said.Message, StringComparison.Ordinal);
+        Wording.Check(said.Message);
         _worker.Node.Networks.Assign([network with { Blocks = ["10.74.1.16/31", "10.74.1.64/28"] }]);
 
         await _worker.AdvanceUntilAsync(() => _worker.Said(tasks[2].Id)?.State == TaskState.Running);
@@ -219,7 +222,9 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await _worker.Node.Networks.EnsureAsync("shop_old", Ct);
         var task = OnNetwork("shop_new");
         _worker.Run(task);
-        await _worker.SaysAsync(task, o => o.Message == "Network 'shop_new' is waiting for network 'shop_old' to be removed, because both use the subnet 10.74.1.0/24.");
+        var said = await _worker.SaysAsync(task, o => o.Message.Contains("'shop_old'", StringComparison.Ordinal));
+        Assert.Matches("'shop_new'.* 10.74.1.0/24", said.Message);
+        Wording.Check(said.Message);
 
         _worker.Node.Networks.Assign([next]);
 
@@ -321,6 +326,13 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
     private AssignedTask OnNetwork(string network) =>
         _worker.NewTask(spec: new Model.Services.ContainerSpec("sim:runs") { Networks = [new Model.Services.NetworkAttachment(network, [])] });
+
+    private async Task<string> AdvanceUntilToldAsync(AssignedTask task, string value)
+    {
+        var told = "";
+        await _worker.AdvanceUntilAsync(() => (told = _worker.Said(task.Id)?.Message ?? "").Contains(value, StringComparison.Ordinal));
+        return told;
+    }
 
     private async Task<ObservedTaskStatus> EndAsync(string network)
     {

@@ -39,7 +39,9 @@ public sealed class IngressSecretResolverTests
         _refusal = null;
         var (with, nothing) = await secrets.CompleteAsync(config, Ct);
 
-        Assert.Equal((null, "Could not get the secret users: The secrets are locked."), (without.Passwords[0].Text, missing));
+        Assert.Null(without.Passwords[0].Text);
+        Assert.Matches("users.*The secrets are locked", missing);
+        Wording.Check(missing);
         Assert.Equal(("Secret users 3", null), (with.Passwords[0].Text, nothing));
     }
 

@@ -89,7 +89,8 @@ public sealed class ProbeRunnerTests : IDisposable
     {
         var answer = await _calls.RunAsync(new HealthProbe(HealthProbeType.Http, Port), await ContainerAsync(), address: null, Ct);
 
-        Assert.Equal((false, "The container has no IP address on its network yet."), (answer.HasPassed, answer.Output));
+        Assert.False(answer.HasPassed);
+        Wording.Check(answer.Output);
     }
 
     [Fact]

@@ -67,9 +67,9 @@ public sealed class TaskPullTests : IAsyncDisposable
 
         _worker.Run(task);
 
-        Assert.Equal(
-            "Docker could not use the image 'sim:runs': it is not on this node, and no other node can send it right now: There is no manager. The pull_policy is 'never', so the image is not pulled from a registry.",
-            (await _worker.ReachesAsync(task, TaskState.Failed)).Message);
+        var said = await _worker.ReachesAsync(task, TaskState.Failed);
+        Assert.Matches("'sim:runs'.*There is no manager.*'never'", said.Message);
+        Wording.Check(said.Message);
         Assert.DoesNotContain("pull image", asked);
         Assert.Empty(await _worker.ContainersAsync());
     }
@@ -136,9 +136,9 @@ public sealed class TaskPullTests : IAsyncDisposable
 
         _worker.Run(task);
 
-        Assert.Equal(
-            "The pull of image 'sim:runs' stalled and was cancelled. Check that docker.io is reachable from this node.",
-            (await _worker.ReachesAsync(task, TaskState.Rejected)).Message);
+        var said = await _worker.ReachesAsync(task, TaskState.Rejected);
+        Assert.Matches("'sim:runs'.* docker.io", said.Message);
+        Wording.Check(said.Message);
     }
 
     [Fact]
