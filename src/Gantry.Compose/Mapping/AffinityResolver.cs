@@ -73,7 +73,7 @@ internal sealed class AffinityResolver(
         if (name == draft.Name)
             _log.Error(affinity.At, "bad_affinity", $"{affinity.Path} refers to its own service.", "To run one task per node, use deploy.placement.max_replicas_per_node: 1; to fill one node after another, use x-gantry.strategy: binpack.");
         else if (affinity is { IsApart: true, MustHold: true } && other.Mode.IsGlobal)
-            _log.Error(affinity.At, "conflict", $"{affinity.Path}: {ComposeProblemCollector.Quote(name)} is a global service that runs on every node, so there is no node without it.", "Remove the anti-affinity, or give it a weight to make it optional.");
+            _log.Error(affinity.At, "conflict", $"{affinity.Path}: {ComposeProblemCollector.Quote(name)} is a global service and runs on every node, so this anti-affinity can never be met.", "Remove the anti-affinity, or give it a weight to make it optional.");
         else if (affinity is { IsApart: false, MustHold: true } && !active.ContainsKey(name))
             _log.Error(affinity.At, "inactive_dependency", $"{affinity.Path} refers to {ComposeProblemCollector.Quote(name)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.", "Enable the profile, or give the affinity a weight.");
         return active.ContainsKey(name);

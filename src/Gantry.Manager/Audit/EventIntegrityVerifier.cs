@@ -14,7 +14,7 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner k
         // A seal is in the store before it is remembered, so it must be read later.
         var newest = key.Newest;
         var state = store.Current;
-        var found = new EventIntegrityViolationCollector(state.Revision.Epoch);
+        var found = new EventLogTamperingCollector(state.Revision.Epoch);
         EventSeal? last = null;
         foreach (var seal in state.EventSeals)
         {
@@ -45,34 +45,34 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner k
         ? key.IsStart(seal)
         : seal.After == last.Until && (seal.Previous.AsSpan().SequenceEqual(last.Mac) || !key.IsSound(last)));
 
-    private void Compare(EventSeal seal, IReadOnlyList<EventBatchRow> rows, EventIntegrityViolationCollector found)
+    private void Compare(EventSeal seal, IReadOnlyList<EventBatchRow> rows, EventLogTamperingCollector found)
     {
         var next = 0;
         foreach (var (revision, mark) in EventSealSigner.MarksOf(seal))
         {
             while (next < rows.Count && rows[next].Revision < revision)
-                found.Add(rows[next++], EventIntegrityViolationKind.Added);
+                found.Add(rows[next++], EventLogTamperingKind.Added);
 
             if (next == rows.Count || rows[next].Revision > revision)
                 found.AddMissing();
             else if (rows[next++] is var row && key.MarkOf(seal, row).AsSpan().SequenceEqual(mark))
                 found.Add(row);
             else
-                found.Add(row, EventIntegrityViolationKind.Changed);
+                found.Add(row, EventLogTamperingKind.Changed);
         }
 
         while (next < rows.Count)
-            found.Add(rows[next++], EventIntegrityViolationKind.Added);
+            found.Add(rows[next++], EventLogTamperingKind.Added);
     }
 }
 
 /// <summary>Collects what is wrong with events, each with its neighbours. Events are added in their order.</summary>
 /// <param name="epoch">The epoch of the store.</param>
-internal sealed class EventIntegrityViolationCollector(long epoch)
+internal sealed class EventLogTamperingCollector(long epoch)
 {
     private const int MostProblems = 100;
 
-    private readonly List<EventIntegrityViolation> _problems = [];
+    private readonly List<EventLogTampering> _problems = [];
     private EventBatchRow? _first;
     private EventBatchRow? _last;
     private int _events;
@@ -87,26 +87,26 @@ internal sealed class EventIntegrityViolationCollector(long epoch)
         MoveTo(row);
     }
 
-    public void Add(EventBatchRow row, EventIntegrityViolationKind kind)
+    public void Add(EventBatchRow row, EventLogTamperingKind kind)
     {
         // What follows a changed event is its neighbour, too.
         Close(row);
-        Open(new EventIntegrityViolation(kind, ItemOf(_last), null) { Stored = ItemOf(row) });
+        Open(new EventLogTampering(kind, ItemOf(_last), null) { Stored = ItemOf(row) });
         _last = row;
     }
 
     /// <summary>Events are missing here. Several times in a row is the same as once.</summary>
     public void AddMissing()
     {
-        if (!Continues(EventIntegrityViolationKind.Missing))
-            Open(new EventIntegrityViolation(EventIntegrityViolationKind.Missing, ItemOf(_last), null));
+        if (!Continues(EventLogTamperingKind.Missing))
+            Open(new EventLogTampering(EventLogTamperingKind.Missing, ItemOf(_last), null));
     }
 
     /// <param name="rows">All events of a seal that proves nothing.</param>
     public void AddUnproven(IReadOnlyList<EventBatchRow> rows)
     {
-        if (!Continues(EventIntegrityViolationKind.Unproven))
-            Open(new EventIntegrityViolation(EventIntegrityViolationKind.Unproven, ItemOf(_last), null));
+        if (!Continues(EventLogTamperingKind.Unproven))
+            Open(new EventLogTampering(EventLogTamperingKind.Unproven, ItemOf(_last), null));
         _last = rows is [.., var last] ? last : _last;
     }
 
@@ -119,9 +119,9 @@ internal sealed class EventIntegrityViolationCollector(long epoch)
         _last = row;
     }
 
-    private bool Continues(EventIntegrityViolationKind kind) => _closed < _problems.Count && _problems[^1].Kind == kind;
+    private bool Continues(EventLogTamperingKind kind) => _closed < _problems.Count && _problems[^1].Kind == kind;
 
-    private void Open(EventIntegrityViolation problem)
+    private void Open(EventLogTampering problem)
     {
         if (_problems.Count < MostProblems)
             _problems.Add(problem);

@@ -206,12 +206,12 @@ internal sealed class DeployStackOperation(
             ? request with { Bundle = Completed(request.Bundle, Opened(revision)) }
             : request;
 
-    // The images that a client sent stood for the names in the files of that time.
+    // The images that a client sent stood for the names in the files of that time, and only until a registry had the name.
     private DeployRequest WithoutRenamedImages(string name, StackSpec stack, DeployRequest request)
     {
         if (!request.KeepsFiles || run.State.FindStack(name) is not { } known || run.State.FindStackRevision(name, known.Revision) is not { } deployed)
             return request;
-        var same = stack.Services.Where(s => deployed.Services.Any(d => d.Name == s.Name && d.Container.Image == s.Container.Image)).Select(s => s.Name).ToHashSet();
+        var same = stack.Services.Where(s => deployed.Services.Any(d => d.Name == s.Name && d.Container.Image == s.Container.Image && d.Container.ImageDigest is null)).Select(s => s.Name).ToHashSet();
         return request with { Bundle = request.Bundle with { BuiltImages = OfSame(request.Bundle.BuiltImages), LocalImages = OfSame(request.Bundle.LocalImages) } };
 
         Dictionary<string, string> OfSame(IReadOnlyDictionary<string, string> images) => images.Where(i => same.Contains(i.Key)).ToDictionary();

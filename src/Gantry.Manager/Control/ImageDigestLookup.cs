@@ -139,7 +139,12 @@ internal static class ImageDigestPinner
         {
             // A service that an earlier deploy kept although its files no longer name it is in no revision of the stack.
             var service = state.FindService(stack.Name, spec.Name);
-            return Of(state, service, before.GetValueOrDefault(spec.Name) ?? service?.FileSpec, spec, request);
+            var earlier = before.GetValueOrDefault(spec.Name) ?? service?.FileSpec;
+
+            // A new user of an image that a client sent runs it too: its name may mean nothing on the nodes.
+            if (earlier?.Container.Image != spec.Container.Image)
+                earlier = before.Values.FirstOrDefault(s => s.Container.Image == spec.Container.Image && s.Container.BuiltImage is not null && s.Build is null) ?? earlier;
+            return Of(state, service, earlier, spec, request);
         }
     }
 
@@ -169,15 +174,17 @@ internal static class ImageDigestPinner
         };
     }
 
-    // A deployer's image has no name on the nodes: where no registry knows the name either, nothing could take its place.
+    // The name of a deployer's image means nothing on the nodes, or something else: only a registry's image can take its place.
     private static bool MayStay(Snapshot state, ServiceSpec? before, ServiceSpec spec, PreparedStackDeployment request) =>
         (spec.Build is not null || before?.Build is null)
-        && (request.ResolveImage != ImageTagResolutionMode.Always || (!request.Images.Digests.ContainsKey(spec.Container.Image) && state.Images.All(i => i.Find(spec.Container.Image) is null)));
+        && (request.ResolveImage != ImageTagResolutionMode.Always || !(IsInRegistry(spec, request) || (request.Access >= AccessLevel.Operate && state.Images.Any(i => i.Find(spec.Container.Image) is not null))));
+
+    private static bool IsInRegistry(ServiceSpec spec, PreparedStackDeployment request) => request.Images.Digests.ContainsKey(spec.Container.Image);
 
     /// <returns>The id of the client's own image, unless the name stands for it on the nodes anyway.</returns>
     private static string? NewLocal(Snapshot state, Service? service, ContainerSpec? known, ServiceSpec spec, PreparedStackDeployment request)
     {
-        if (request.LocalImages.GetValueOrDefault(spec.Name) is not { } id)
+        if (request.LocalImages.GetValueOrDefault(spec.Name) is not { } id || IsInRegistry(spec, request))
             return null;
         var runs = service is null || known is null ? null : state.FindRevision(service.Id, service.Revision)?.ImageIdentity;
         if (runs is not null)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gantry.Manager.State;
 using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
@@ -146,9 +147,9 @@ internal static class StackHostPrivilegeDetector
 
     private static bool SeesProcessesOf(Service service, string other) => service.Container.Namespaces?.Pid == $"service:{other}";
 
-    // Like a volume, a network that a node has is used as it is.
+    // Like a volume, a network that a node has is used as it is. One that is down may have reported it long ago, and checks it itself.
     private static IEnumerable<Privilege> OfNetwork(Snapshot state, NetworkSpec network) =>
-        OfNetworks(state.Nodes.SelectMany(n => n.MadeNetworks ?? []).Where(n => n.Name == network.Name).Prepend(network)).Concat(network.External ? OfExternalNetwork(state, network.Name) : []).Distinct();
+        OfNetworks(state.Nodes.Where(n => n.State != NodeState.Down).SelectMany(n => n.MadeNetworks ?? []).Where(n => n.Name == network.Name).Prepend(network)).Concat(network.External ? OfExternalNetwork(state, network.Name) : []).Distinct();
 
     // A node sends all its traffic for a network's subnet to the containers there.
     private static IEnumerable<Privilege> OfSubnets(Snapshot state, string stack, NetworkSpec network)

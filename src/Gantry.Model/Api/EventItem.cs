@@ -19,19 +19,19 @@ public sealed record WatchEvent<T>(string Type, string Id, string Revision, T? I
 /// <param name="From">Time of the oldest one; null when there is none.</param>
 /// <param name="Until">Time of the newest one.</param>
 /// <param name="Problems">Empty: nobody changed, removed or added any. At most 100.</param>
-public sealed record EventIntegrityReport(int Events, DateTimeOffset? From, DateTimeOffset? Until, IReadOnlyList<EventIntegrityViolation> Problems);
+public sealed record EventIntegrityReport(int Events, DateTimeOffset? From, DateTimeOffset? Until, IReadOnlyList<EventLogTampering> Problems);
 
 /// <summary>Events that are not as they were written.</summary>
 /// <param name="After">The last event before them; null when there is none.</param>
 /// <param name="Before">The first event after them; null when there is none.</param>
-public sealed record EventIntegrityViolation(EventIntegrityViolationKind Kind, EventItem? After, EventItem? Before)
+public sealed record EventLogTampering(EventLogTamperingKind Kind, EventItem? After, EventItem? Before)
 {
     /// <summary>What is stored now; null when events are missing.</summary>
     public EventItem? Stored { get; init; }
 }
 
-[JsonConverter(typeof(TolerantEnumConverter<EventIntegrityViolationKind>))]
-public enum EventIntegrityViolationKind
+[JsonConverter(typeof(TolerantEnumConverter<EventLogTamperingKind>))]
+public enum EventLogTamperingKind
 {
     Unrecognized,
 

@@ -31,7 +31,7 @@ public sealed record PutUserGroupRequest(IReadOnlyList<RoleGrant> Roles, IReadOn
 /// <summary>A session, token or access key, without its secret.</summary>
 /// <param name="Roles">Empty: everything that the user may do.</param>
 /// <param name="LastUsedAt">Accurate to a few minutes. Null: never.</param>
-public sealed record CredentialItem(
+public sealed record UserCredentialItem(
     CredentialId Id, CredentialKind Kind, string User, string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt, DateTimeOffset? LastUsedAt);
 
 /// <summary>Body of <c>POST /v1/credentials</c>.</summary>
@@ -47,7 +47,7 @@ public sealed record CreateCredentialRequest(CredentialKind Kind, string Name, s
 
 /// <summary>The only response that contains the secret.</summary>
 /// <param name="Text">The token, or for an access key ID and secret in one.</param>
-public sealed record NewCredential(CredentialItem Credential, string Text);
+public sealed record NewCredential(UserCredentialItem Credential, string Text);
 
 /// <summary>Body of <c>POST /v1/login</c>.</summary>
 /// <param name="Code">For the very first user, who becomes an administrator: as <c>gantry ui</c> prints it.</param>
@@ -64,7 +64,7 @@ public sealed record LoginRequest(string User, string Password, string? Code = n
 public sealed record ChangePasswordRequest(string Current, string New);
 
 /// <param name="Text">The token; null when a cookie was set.</param>
-public sealed record LoginResponse(CredentialItem Credential, string? Text);
+public sealed record LoginResponse(UserCredentialItem Credential, string? Text);
 
 /// <summary>Who sent the request, and what they may do.</summary>
 /// <param name="Role">In the whole cluster. Null: nothing.</param>

@@ -25,4 +25,4 @@ public sealed record ServiceSummary(
 [JsonSerializable(typeof(ListResponse<ServiceSummary>))]
 [JsonSerializable(typeof(WatchEvent<ServiceSummary>))]
 [JsonSerializable(typeof(StackDraft))]
-public sealed partial class PageJsonContext : JsonSerializerContext;
+public sealed partial class WebUiJsonContext : JsonSerializerContext;

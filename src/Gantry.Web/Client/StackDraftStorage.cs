@@ -8,10 +8,10 @@ public sealed class StackDraftStorage(IJSRuntime browser)
 {
     /// <param name="page">The stack that is edited; empty for a new one.</param>
     public async Task<StackDraft?> FindAsync(string page) =>
-        await browser.InvokeAsync<string?>("sessionStorage.getItem", KeyOf(page)) is { } text ? JsonSerializer.Deserialize(text, PageJsonContext.Default.StackDraft) : null;
+        await browser.InvokeAsync<string?>("sessionStorage.getItem", KeyOf(page)) is { } text ? JsonSerializer.Deserialize(text, WebUiJsonContext.Default.StackDraft) : null;
 
     public async Task KeepAsync(string page, StackDraft draft) =>
-        await browser.InvokeVoidAsync("sessionStorage.setItem", KeyOf(page), JsonSerializer.Serialize(draft, PageJsonContext.Default.StackDraft));
+        await browser.InvokeVoidAsync("sessionStorage.setItem", KeyOf(page), JsonSerializer.Serialize(draft, WebUiJsonContext.Default.StackDraft));
 
     public async Task RemoveAsync(string page) => await browser.InvokeVoidAsync("sessionStorage.removeItem", KeyOf(page));
 

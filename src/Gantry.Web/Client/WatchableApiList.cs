@@ -21,7 +21,7 @@ public static class WatchableApiLists
 {
     public static WatchableApiList<StackItem> Stacks { get; } = new("v1/stacks", s => s.Name, () => ApiJsonContext.Default.ListResponseStackItem, () => ApiJsonContext.Default.WatchEventStackItem);
 
-    public static WatchableApiList<ServiceSummary> Services { get; } = new("v1/services", s => $"{s.Id}", () => PageJsonContext.Default.ListResponseServiceSummary, () => PageJsonContext.Default.WatchEventServiceSummary);
+    public static WatchableApiList<ServiceSummary> Services { get; } = new("v1/services", s => $"{s.Id}", () => WebUiJsonContext.Default.ListResponseServiceSummary, () => WebUiJsonContext.Default.WatchEventServiceSummary);
 
     /// <summary>With their specifications, which only few pages need.</summary>
     public static WatchableApiList<ServiceItem> ServicesOf(string stack) => new($"v1/stacks/{stack}/services", s => $"{s.Id}", () => ApiJsonContext.Default.ListResponseServiceItem, () => ApiJsonContext.Default.WatchEventServiceItem);
@@ -44,7 +44,7 @@ public static class WatchableApiLists
 
     public static WatchableApiList<IngressCertificateItem> Certificates { get; } = new("v1/certificates", c => c.Name, () => ApiJsonContext.Default.ListResponseIngressCertificateItem, () => ApiJsonContext.Default.WatchEventIngressCertificateItem);
 
-    public static WatchableApiList<CredentialItem> Credentials { get; } = new("v1/credentials", c => $"{c.Id}", () => ApiJsonContext.Default.ListResponseCredentialItem, () => ApiJsonContext.Default.WatchEventCredentialItem);
+    public static WatchableApiList<UserCredentialItem> Credentials { get; } = new("v1/credentials", c => $"{c.Id}", () => ApiJsonContext.Default.ListResponseUserCredentialItem, () => ApiJsonContext.Default.WatchEventUserCredentialItem);
 
     public static WatchableApiList<UserItem> Users { get; } = new("v1/users", u => u.Name, () => ApiJsonContext.Default.ListResponseUserItem, () => ApiJsonContext.Default.WatchEventUserItem);
 

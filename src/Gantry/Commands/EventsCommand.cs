@@ -180,16 +180,16 @@ internal static class EventLogIntegrityCommand
         });
     }
 
-    private static string TextOf(EventIntegrityViolation problem) => problem.Kind switch
+    private static string TextOf(EventLogTampering problem) => problem.Kind switch
     {
-        EventIntegrityViolationKind.Missing => $"missing: one or more events{PlaceOf(problem)}",
-        EventIntegrityViolationKind.Changed => $"changed: {TextOf(problem.Stored)}{PlaceOf(problem)}",
-        EventIntegrityViolationKind.Added => $"added: {TextOf(problem.Stored)}{PlaceOf(problem)}",
-        EventIntegrityViolationKind.Unproven => $"unverified: events{PlaceOf(problem)}; their signature was changed, or created with another key",
-        EventIntegrityViolationKind.Unrecognized or _ => $"wrong: events{PlaceOf(problem)}",
+        EventLogTamperingKind.Missing => $"missing: one or more events{PlaceOf(problem)}",
+        EventLogTamperingKind.Changed => $"changed: {TextOf(problem.Stored)}{PlaceOf(problem)}",
+        EventLogTamperingKind.Added => $"added: {TextOf(problem.Stored)}{PlaceOf(problem)}",
+        EventLogTamperingKind.Unproven => $"unverified: events{PlaceOf(problem)}; their signature was changed, or created with another key",
+        EventLogTamperingKind.Unrecognized or _ => $"wrong: events{PlaceOf(problem)}",
     };
 
-    private static string PlaceOf(EventIntegrityViolation problem) => problem switch
+    private static string PlaceOf(EventLogTampering problem) => problem switch
     {
         { After: { } after, Before: { } before } => $" between {TextOf(after)} and {TextOf(before)}",
         { After: { } after } => $" after {TextOf(after)}",

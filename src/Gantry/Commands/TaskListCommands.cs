@@ -156,7 +156,7 @@ internal sealed record TaskSelector((string Name, string? Value) Query, Func<Tas
 /// <summary><c>gantry task …</c></summary>
 internal static class TaskCommands
 {
-    public static Command Create(SharedArguments parts) => new Command("task", "Manage tasks").With(
+    public static Command Create(SharedArguments parts) => new Command("task", "Manage tasks. A task is one replica of a service: a container on a node").With(
         TaskListCommands.CreateTaskLs(parts),
         CreateInspect(parts),
         LogsCommand.Create(parts, isOfTask: true),

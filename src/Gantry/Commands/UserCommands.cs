@@ -111,7 +111,7 @@ internal static class UserCommands
         var name = parts.Group();
         var roles = Role("Role that the group gives its members: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated");
         var allow = Allow("--allow", "the members");
-        return new Command("create", "Create a user group, or replace its roles and allow rules").With(name, roles, allow, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        return new Command("create", "Create a user group. If it exists, replace its roles and the privileged settings that its members may deploy").With(name, roles, allow, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
             var item = await session.Api.CallAsync(
                 ApiRequest.Put(session.ChangePath("groups", session.Get(name)), new PutUserGroupRequest(RolesIn(session.All(roles)), session.All(allow)), ApiJsonContext.Default.PutUserGroupRequest), ApiJsonContext.Default.UserGroupItem, ct);
@@ -263,9 +263,9 @@ internal static class CredentialCommands
         return command.Does(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "credentials", session.Get(tokens), token => $"Would revoke {token}.", ct));
     }
 
-    private static ListCommandDefinition<CredentialItem> Tokens() => new(
-        new TableDefinition<CredentialItem>(
-            ApiJsonContext.Default.CredentialItem,
+    private static ListCommandDefinition<UserCredentialItem> Tokens() => new(
+        new TableDefinition<UserCredentialItem>(
+            ApiJsonContext.Default.UserCredentialItem,
             token => token.Id.ToString(),
             token => token.Id.ToString(),
             [
@@ -277,12 +277,12 @@ internal static class CredentialCommands
                 new("LAST USED", (token, cell) => token.LastUsedAt is { } used ? AgeFormatter.Ago(cell.Now, used) : "never"),
                 new("EXPIRES", (token, cell) => token.ExpiresAt > cell.Now ? $"in {AgeFormatter.Text(token.ExpiresAt - cell.Now)}".ToLowerInvariant() : AgeFormatter.Ago(cell.Now, token.ExpiresAt)),
             ],
-            new Dictionary<string, FilterKeyDefinition<CredentialItem>>
+            new Dictionary<string, FilterKeyDefinition<UserCredentialItem>>
             {
                 ["id"] = new(token => [token.Id.ToString()], FilterMatchMode.Beginning),
                 ["name"] = new(token => [token.Name]),
                 ["user"] = new(token => [token.User]),
             }),
-        ApiJsonContext.Default.ListResponseCredentialItem,
-        ApiJsonContext.Default.WatchEventCredentialItem);
+        ApiJsonContext.Default.ListResponseUserCredentialItem,
+        ApiJsonContext.Default.WatchEventUserCredentialItem);
 }

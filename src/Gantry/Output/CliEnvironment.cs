@@ -30,9 +30,9 @@ internal sealed record CliEnvironment(
     public static CliEnvironment OfProcess() => new(
         Environment.GetEnvironmentVariable,
         () => Environment.CurrentDirectory,
-        new StandardStream(Terminal.StandardInput),
-        new StandardStream(Terminal.StandardOutput),
-        new StandardStream(Terminal.StandardError),
+        new FileDescriptorStream(Terminal.StandardInput),
+        new FileDescriptorStream(Terminal.StandardOutput),
+        new FileDescriptorStream(Terminal.StandardError),
         Terminal.Is(Terminal.StandardInput),
         Terminal.Is(Terminal.StandardOutput),
         () => Terminal.SizeOf(Terminal.StandardOutput)?.Columns ?? 80,
@@ -44,7 +44,7 @@ internal sealed record CliEnvironment(
 /// which takes longer than a short command's work, and edit lines themselves, so that single keys would never reach a
 /// remote raw terminal. A FileStream keeps its own position in a file that is shared.
 /// </summary>
-internal sealed class StandardStream(int descriptor) : UnseekableStream
+internal sealed class FileDescriptorStream(int descriptor) : UnseekableStream
 {
     public override int Read(Span<byte> buffer) => FileDescriptorIo.Read(descriptor, buffer);
 

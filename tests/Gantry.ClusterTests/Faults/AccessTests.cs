@@ -78,15 +78,15 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
         var ct = TestContext.Current.CancellationToken;
         var admin = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };
         (await admin.RunAsync(ct, "user", "create", "eve", "--role", "viewer", "--no-password")).Expect(0);
-        await admin.RunAsync(ct, "token", "create", "first\r\nforged\u001b[2K", "--user", "eve");
+        (await admin.RunAsync(ct, "token", "create", "first\r\nforged-name\u001b[2K", "--user", "eve")).Expect(0);
         var compose = Path.Combine(_server.Folder, "idle.yaml");
         await File.WriteAllTextAsync(compose, "services: {web: {image: 'busybox:1.36', deploy: {replicas: 0}}}", ct);
-        (await admin.RunAsync(ct, "deploy", "noted", "-f", compose, "--yes", "--message", "first\r\nforged\u001b[2K")).Expect(0);
+        (await admin.RunAsync(ct, "deploy", "noted", "-f", compose, "--yes", "--message", "first\r\nforged-message\u001b[2K")).Expect(0);
 
         foreach (var format in (string[][])[[], ["-o", "json"]])
         {
             var shown = (await admin.RunAsync(ct, ["events", "--since", "1h", "--until", "0s", .. format])).Expect(0).Output;
-            Assert.Contains("forged", shown, StringComparison.Ordinal);
+            Assert.All(["forged-name", "forged-message"], text => Assert.Contains(text, shown, StringComparison.Ordinal));
             Assert.DoesNotContain(shown, c => c is '\r' or '\u001b');
             Assert.All(shown.Split('\n').Where(l => l.Contains("forged", StringComparison.Ordinal)), line => Assert.Contains("first", line, StringComparison.Ordinal));
         }

@@ -64,7 +64,8 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         var paths = JsonNode.Parse(await HostTool.RunAsync(Ct, "curl", "-sf", "--noproxy", "*", $"{server.Telemetry}openapi/v1.json"))!["paths"]!.AsObject();
 
         await server.DeployAndWaitAsync(stack, $"services: {{web: {{{Web}, volumes: ['v:/v']}}}}\nvolumes: {{v: {{name: {volume}}}}}", Ct);
-        await server.Api.TryDeployAsync(stack, $"services: {{web: {{{Web}, container_name: {container}, networks: [n]}}}}\nnetworks: {{n: {{name: {network}}}}}", Ct);
+        await server.Api.DeployAsync(stack, $"services: {{web: {{{Web}, container_name: {container}, networks: [n]}}}}\nnetworks: {{n: {{name: {network}}}}}", Ct);
+        await server.UntilAsync(async ct => (await server.Api.TasksAsync(stack, all: true, ct)).Any(t => t.State == "failed"), Eventually.Patience, "the node refuses the network", Ct);
         (await AdminOf(server).RunAsync(Ct, "stack", "rm", stack, "--volumes", "--yes")).Expect(0);
         foreach (var (path, method, query, name) in
             from path in paths

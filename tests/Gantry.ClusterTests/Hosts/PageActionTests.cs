@@ -311,7 +311,7 @@ public sealed class PageActionTests
         await Page.GetByLabel("Current password").FillAsync("not her password");
         await Page.GetByLabel("New password").FillAsync("another horse battery");
         await Button("Change password").ClickAsync();
-        await Page.Locator(".mud-snackbar").GetByText("password").WaitForAsync();
+        await Page.Locator(".mud-snackbar").GetByText("Wrong current password").WaitForAsync();
 
         // Her page ends with her.
         (await command.RunAsync(Ct, "user", "rm", "dora")).Expect(0);

@@ -84,23 +84,29 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         await File.WriteAllTextAsync(compose, $"services: {{web: {{image: '{Dns.GetHostName()}:{((IPEndPoint)registry.LocalEndpoint).Port}/app:1'}}}}", Ct);
         string[] plan = ["deploy", "asked", "-f", compose, "--dry-run", "--resolve-image", "always"];
 
-        Assert.NotEqual(0, (await (await server.DeployerAsync(Ct)).RunAsync(Ct, plan)).ExitCode);
+        Assert.Contains("--allow-add 'image.registry=", (await (await server.DeployerAsync(Ct)).RunAsync(Ct, plan)).Errors, StringComparison.Ordinal);
         Assert.False(registry.Pending() || program.Pending());
 
         // That is what the rule is for: the engine follows a registry that an operator has named.
         await File.WriteAllTextAsync(compose, (await File.ReadAllTextAsync(compose, Ct)).Replace(Dns.GetHostName(), "127.0.0.1", StringComparison.Ordinal), Ct);
         var allowed = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" }.RunAsync(Ct, plan);
-        var followed = program.AcceptSocketAsync(Ct).AsTask();
-        while (await Task.WhenAny(registry.AcceptSocketAsync(Ct).AsTask(), followed).WaitAsync(Eventually.Patience, Ct) is var next && next != followed)
-        {
-            using var asking = await next;
-            await asking.ReceiveAsync(new byte[8192], Ct);
-            await asking.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 307 Temporary Redirect\r\nLocation: http://{program.LocalEndpoint}/\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"), Ct);
-        }
-
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        var redirecting = RedirectAsync(ending.Token);
+        (await program.AcceptSocketAsync(Ct).AsTask().WaitAsync(Eventually.Patience, Ct)).Dispose();
+        await ending.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => redirecting);
         registry.Stop();
         program.Stop();
-        (await followed).Dispose();
         await allowed;
+
+        async Task RedirectAsync(CancellationToken ct)
+        {
+            while (true)
+            {
+                using var asking = await registry.AcceptSocketAsync(ct);
+                await asking.ReceiveAsync(new byte[8192], ct);
+                await asking.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 307 Temporary Redirect\r\nLocation: http://{program.LocalEndpoint}/\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"), ct);
+            }
+        }
     }
 }

@@ -14,8 +14,8 @@ internal sealed partial class PseudoTerminal : IDisposable
 
     private readonly SafeFileHandle _master;
     private readonly SafeFileHandle _slave;
-    private readonly StandardStream _keys;
-    private readonly StandardStream _paper;
+    private readonly FileDescriptorStream _keys;
+    private readonly FileDescriptorStream _paper;
 
     private PseudoTerminal(SafeFileHandle master, string path)
     {
@@ -24,7 +24,7 @@ internal sealed partial class PseudoTerminal : IDisposable
 
         // One for each direction: a stream serves one reader or writer at a time, and .NET's file streams refuse this device.
         var descriptor = (int)master.DangerousGetHandle();
-        (_keys, _paper) = (new StandardStream(descriptor), new StandardStream(descriptor));
+        (_keys, _paper) = (new FileDescriptorStream(descriptor), new FileDescriptorStream(descriptor));
 
         // Held until all is printed: a terminal that the last program has left ends every read, even before the first one came.
         _slave = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);

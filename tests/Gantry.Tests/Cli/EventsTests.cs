@@ -43,16 +43,16 @@ public sealed class EventsTests
     }
 
     [Theory]
-    [InlineData(EventIntegrityViolationKind.Missing, "missing: one or more events between ")]
-    [InlineData(EventIntegrityViolationKind.Changed, "changed: ")]
-    [InlineData(EventIntegrityViolationKind.Added, "added: ")]
-    [InlineData(EventIntegrityViolationKind.Unproven, "unverified: events between ")]
-    public async Task Verify_names_what_is_wrong_and_exits_with_1(EventIntegrityViolationKind kind, string line)
+    [InlineData(EventLogTamperingKind.Missing, "missing: one or more events between ")]
+    [InlineData(EventLogTamperingKind.Changed, "changed: ")]
+    [InlineData(EventLogTamperingKind.Added, "added: ")]
+    [InlineData(EventLogTamperingKind.Unproven, "unverified: events between ")]
+    public async Task Verify_names_what_is_wrong_and_exits_with_1(EventLogTamperingKind kind, string line)
     {
         await using var server = new ScriptedServer();
-        var problem = new EventIntegrityViolation(kind, Event("stack.deployed", "shop"), Event("stack.removed", "shop"))
+        var problem = new EventLogTampering(kind, Event("stack.deployed", "shop"), Event("stack.removed", "shop"))
         {
-            Stored = kind is EventIntegrityViolationKind.Changed or EventIntegrityViolationKind.Added ? Event("stack.stopping", "shop") : null,
+            Stored = kind is EventLogTamperingKind.Changed or EventLogTamperingKind.Added ? Event("stack.stopping", "shop") : null,
         };
         server.Json("GET /v1/events/verification", new EventIntegrityReport(12, Canned.Now, Canned.Now, [problem]), ApiJsonContext.Default.EventIntegrityReport);
 

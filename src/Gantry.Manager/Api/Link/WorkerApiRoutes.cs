@@ -52,7 +52,7 @@ internal sealed class WorkerApiRoutes(
             await DoneAsync(http, link.ReportAsync(await OwnAsync<NodeReport>(http, report => report.NodeId, ct), ct)));
         OfNode(routes, HttpMethods.Get, "logins/{host}", "Returns the registry login for one image pull.", LoginAsync);
         OfNode(routes, HttpMethods.Get, "files/{kind}/{name}/{version}", "Returns a version of a secret or config for a task.", (http, node, ct) => SecretAsync(http, node, expands: true, ct));
-        OfNode(routes, HttpMethods.Get, "secrets/{kind}/{name}/{version}", "Returns a version of a secret or config to workers of older releases, which do not expand templates.", (http, node, ct) => SecretAsync(http, node, expands: false, ct));
+        OfNode(routes, HttpMethods.Get, "secrets/{kind}/{name}/{version}", "Returns the value of one version of a secret or config. Only workers of older releases use it; they do not support templates.", (http, node, ct) => SecretAsync(http, node, expands: false, ct));
         OfNode(routes, HttpMethods.Post, "streams/{id}", "Opens a bidirectional stream that the manager has requested.", async (http, node, ct) =>
             await JoinAsync(http, await link.OpenStreamAsync(node, http.RouteText("id"), ct), ct));
         OfNode(routes, HttpMethods.Post, "images", "Opens a bidirectional stream through which the node receives an image from another node.", async (http, node, ct) =>

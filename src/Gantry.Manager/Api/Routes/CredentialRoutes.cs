@@ -52,14 +52,14 @@ internal static class CredentialRoutes
         routes.Answer(
             HttpMethods.Delete,
             "/v1/credentials/{credential}",
-            new RouteMetadata(AccessLevel.Self, "Revokes a session, token or access key. Open connections that use it are closed within seconds.") { Response = typeof(CredentialItem) },
+            new RouteMetadata(AccessLevel.Self, "Revokes a session, token or access key. Open connections that use it are closed within seconds.") { Response = typeof(UserCredentialItem) },
             async request =>
             {
                 request.RefuseCondition("A token");
                 var known = Named(api.Store.Current, request.Caller, request.Http.RouteText("credential"));
                 if (known.Id != request.Caller.Credential)
                     RefuseLimited(request.Caller);
-                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(UserItemMapper.Of(ChangeResponseMapper.Done(await api.Commands.Credentials.RevokeAsync(known.Id, request.Actor, request.IsDryRun, request.Aborted))), ApiJsonContext.Default.CredentialItem));
+                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(UserItemMapper.Of(ChangeResponseMapper.Done(await api.Commands.Credentials.RevokeAsync(known.Id, request.Actor, request.IsDryRun, request.Aborted))), ApiJsonContext.Default.UserCredentialItem));
             });
     }
 
@@ -84,11 +84,11 @@ internal static class CredentialRoutes
         };
     }
 
-    private static WatchableList<CredentialItem> Credentials(Caller caller) => new(
+    private static WatchableList<UserCredentialItem> Credentials(Caller caller) => new(
         state => state.Credentials.Where(c => IsVisible(caller, c)).OrderBy(c => c.User, StringComparer.Ordinal).ThenBy(c => c.CreatedAt).Select(UserItemMapper.Of),
         item => item.Id.ToString(),
         (state, id) => state.Find(CredentialId.Parse(id)) is { } known && IsVisible(caller, known) ? UserItemMapper.Of(known) : null,
         (_, change) => change is ObjectChange.Of<Credential> { Latest: var credential } ? [credential.Id.ToString()] : [],
-        ApiJsonContext.Default.ListResponseCredentialItem,
-        ApiJsonContext.Default.WatchEventCredentialItem);
+        ApiJsonContext.Default.ListResponseUserCredentialItem,
+        ApiJsonContext.Default.WatchEventUserCredentialItem);
 }

@@ -107,7 +107,7 @@ internal static class ImageVolumeNetworkRoutes
         routes.Read(
             "/v1/network-status",
             "Returns the current network status of each node: its connections to other nodes, and the container addresses to which it routes the traffic for each service.",
-            (http, ct) => new NetworkStatusCollector(api).ReadAsync(http.QueryText("service"), ct),
+            (http, ct) => new NodeConnectivityCollector(api).ReadAsync(http.QueryText("service"), ct),
             ApiJsonContext.Default.ClusterNetworkStatus,
             ("service", "Only report problems of this service (full name), and problems that affect whole nodes."));
         routes.List("/v1/networks", "Returns the networks of the cluster.", _ => networks);

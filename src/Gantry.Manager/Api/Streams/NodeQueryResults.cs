@@ -43,7 +43,7 @@ internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> 
 }
 
 /// <summary>Asks all nodes how their networks are, and finds what does not agree.</summary>
-internal sealed class NetworkStatusCollector(ControlApiDependencies api)
+internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
 {
     private const int LongestAnswer = 1 << 24;
 

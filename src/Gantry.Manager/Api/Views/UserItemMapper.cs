@@ -14,7 +14,7 @@ internal static class UserItemMapper
     public static UserGroupItem Of(Snapshot state, UserGroup group) =>
         new(group.Name, group.Roles, [.. state.Users.Where(u => u.Groups.Contains(group.Name)).Select(u => u.Name)], group.CreatedAt) { AllowRules = group.AllowRules };
 
-    public static CredentialItem Of(Credential credential) => new(
+    public static UserCredentialItem Of(Credential credential) => new(
         credential.Id, credential.Kind, credential.User, credential.Name, credential.Roles, credential.CreatedAt, credential.ExpiresAt, credential.LastUsedAt);
 
     public static CallerItem Of(Caller caller) => new(caller.Name, RoleOf(caller.Access), caller.Stacks.ToDictionary(s => s.Key, s => RoleOf(s.Value) ?? Role.Unrecognized));

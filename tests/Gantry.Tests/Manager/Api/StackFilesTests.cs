@@ -4,13 +4,16 @@ using Gantry.Manager.Control;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
 
 namespace Gantry.Tests.Manager.Api;
 
 /// <summary>A stack's file is changed without the folder that it came from, as the web UI does it.</summary>
 public sealed class StackFilesTests
 {
+    private const string Sent = "sha256:1111";
     private const string Compose = "services: {web: {image: 'web:1', command: [echo, '${GREETING}']}}";
 
     [Fact]
@@ -68,26 +71,45 @@ public sealed class StackFilesTests
     }
 
     [Theory]
-    [InlineData("web:1", "sha256:1111")]
-    [InlineData("other:1", null)]
-    public async Task An_image_that_a_client_sent_runs_as_long_as_the_file_names_it(string image, string? expected)
+    [InlineData("web: {image: web:1, init: true}", Sent)]
+    [InlineData("renamed: {image: web:1}", Sent)]
+    [InlineData("web: {image: other:1}", null)]
+    public async Task An_image_that_a_client_sent_runs_as_long_as_the_file_names_it(string service, string? expected)
     {
-        await using var rig = await ApiRig.StartAsync();
-        await rig.Store.UpdateAsync(tx => tx.Put(new ImageInventory(tx.State.FindNode("n1")!.Id, [new NodeImage("sha256:1111", 1)])), TestContext.Current.CancellationToken);
-        var first = ApiRig.Compose("services: {web: {image: web:1}}");
-        (await PutAsync(rig, first with { Bundle = first.Bundle with { LocalImages = new Dictionary<string, string> { ["web"] = "sha256:1111" } } })).EnsureSuccessStatusCode().Dispose();
+        await using var rig = await WithSentImageAsync();
+        var request = ApiRig.Compose($"services: {{{service}}}");
 
         // The editor, and then a command on a machine without the image.
-        foreach (var request in new[]
+        foreach (var next in new[] { request with { KeepsFiles = true }, request with { ResolveImage = ImageTagResolutionMode.Always } })
         {
-            ApiRig.Compose($"services: {{web: {{image: '{image}', init: true}}}}") with { KeepsFiles = true },
-            ApiRig.Compose($"services: {{web: {{image: '{image}'}}}}") with { ResolveImage = ImageTagResolutionMode.Always },
-        })
-        {
-            (await PutAsync(rig, request)).EnsureSuccessStatusCode().Dispose();
-            var state = rig.Store.Current;
-            Assert.Equal(expected, state.FindStackRevision("shop", state.FindStack("shop")!.Revision)!.Services.Single().Container.BuiltImage);
+            (await PutAsync(rig, next)).EnsureSuccessStatusCode().Dispose();
+            Assert.Equal(expected, Deployed(rig).BuiltImage);
         }
+    }
+
+    [Fact]
+    public async Task Once_a_registry_has_its_name_a_redeploy_replaces_it_for_good()
+    {
+        await using var rig = await WithSentImageAsync();
+        var digest = $"sha256:{new string('2', 64)}";
+        rig.Worker = _ => new MemoryStream(JsonWithoutDefaults.WriteBytes(new ResolvedImage(digest, Problem: null)));
+
+        (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/redeploy")).EnsureSuccessStatusCode().Dispose();
+        (await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { KeepsFiles = true })).EnsureSuccessStatusCode().Dispose();
+
+        Assert.Equal((null, digest), (Deployed(rig).BuiltImage, Deployed(rig).ImageDigest));
+    }
+
+    private static ContainerSpec Deployed(ApiRig rig) => rig.Store.Current.FindStackRevision("shop", rig.Store.Current.FindStack("shop")!.Revision)!.Services.Single().Container;
+
+    private static async Task<ApiRig> WithSentImageAsync()
+    {
+        var rig = await ApiRig.StartAsync();
+        rig.Rights = AccessLevel.Write;
+        await rig.Store.UpdateAsync(tx => tx.Put(new ImageInventory(tx.State.FindNode("n1")!.Id, [new NodeImage(Sent, 1)])), TestContext.Current.CancellationToken);
+        var first = ApiRig.Compose("services: {web: {image: web:1}}");
+        (await PutAsync(rig, first with { Bundle = first.Bundle with { LocalImages = new Dictionary<string, string> { ["web"] = Sent } } })).EnsureSuccessStatusCode().Dispose();
+        return rig;
     }
 
     private static Task<HttpResponseMessage> PutAsync(ApiRig rig, DeployRequest request) =>

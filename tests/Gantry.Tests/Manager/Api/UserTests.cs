@@ -173,7 +173,7 @@ public sealed class UserTests
         using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{theirs}", null, olga);
         using var created = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"token","name":"mine","user":"ana"}""", olga);
 
-        var own = Assert.Single(JsonSerializer.Deserialize(listed, ApiJsonContext.Default.ListResponseCredentialItem)!.Items);
+        var own = Assert.Single(JsonSerializer.Deserialize(listed, ApiJsonContext.Default.ListResponseUserCredentialItem)!.Items);
         Assert.Equal(("olga", true), (own.User, own.LastUsedAt is not null));
         Assert.Equal((HttpStatusCode.NotFound, HttpStatusCode.Forbidden), (revoked.StatusCode, created.StatusCode));
         Assert.Equal(Role.Admin, (await MeAsync(rig, ana)).Role);
