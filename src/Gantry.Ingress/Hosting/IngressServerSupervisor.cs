@@ -22,6 +22,9 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
     /// <summary>A process that ends sooner is not replaced at once: it would end again.</summary>
     private static readonly TimeSpan ProvenAfter = TimeSpan.FromSeconds(1);
 
+    /// <summary>Short enough that its replacement still answers within a second.</summary>
+    private static readonly TimeSpan EarlyExitPause = TimeSpan.FromMilliseconds(250);
+
     private readonly List<Listener> _listeners = [.. new[] { (http, "--http"), (https, "--https") }.Where(l => l.Item1 is not null).Select(l => new Listener(l.Item1!, l.Item2))];
     private readonly List<IngressServerProcess> _leaving = [];
     private readonly SemaphoreSlim _wake = new(0);
@@ -49,7 +52,7 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
                 died.Dispose();
                 current = null;
                 if (died.Age < ProvenAfter)
-                    await WaitAsync(CheckPeriod, ct);
+                    await WaitAsync(EarlyExitPause, ct);
             }
 
             if (current is null || isChanged || _isReplacing)
