@@ -31,7 +31,9 @@ internal sealed class DeployStackOperation(
     {
         if ((StackAdmissionChecks.NameProblem(name) ?? ProblemOf(request)) is { } unusable)
             return Refusal(new StackChangeOutcome.Rejected(unusable), dryRun);
-        request = WithKeptFiles(name, request);
+        var kept = KeptBy(name, request);
+        if (kept is not null)
+            request = request with { Bundle = Completed(request.Bundle, Opened(kept)) };
         var outcome = readCompose(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return Refusal(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
@@ -39,7 +41,7 @@ internal sealed class DeployStackOperation(
             throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
         if ((caller.RefuseReach(StackHostPrivilegeDetector.Of(run.State, read.Stack with { Name = name })) ?? caller.RefuseForeign(CrossStackReferenceFinder.Of(run.State, read.Stack with { Name = name }))) is { } forbidden)
             return Refusal(forbidden, dryRun);
-        request = WithoutRenamedImages(name, read.Stack, request);
+        request = WithoutRenamedImages(kept, read.Stack, request);
         var problems = new List<string>();
         var values = new ComposeBundleSecretReader(secrets).Read(read.Stack, request.Bundle with { Variables = read.Variables }, problems);
         if (problems.Count > 0)
@@ -49,7 +51,7 @@ internal sealed class DeployStackOperation(
         if (request.Strict && warnings.Count > 0)
             return Refusal(new StackChangeOutcome.InvalidCompose(warnings), dryRun);
 
-        var prepared = Prepared(read.Stack with { Name = name }, request, condition, caller) with { Images = found, Secrets = WithoutReplaced(name, request, values) };
+        var prepared = Prepared(read.Stack with { Name = name }, request, condition, caller) with { Images = found, Secrets = WithoutReplaced(kept, values) };
         var report = await run.RunAsync(context => Apply(context, prepared), caller.Actor, dryRun, ct);
         return report with { Warnings = [.. warnings, .. read.Notices, .. report.Outcome.Warnings] };
     }
@@ -190,26 +192,25 @@ internal sealed class DeployStackOperation(
     }
 
     /// <summary>Leaves out what the server kept of the last deploy, if somebody has set a newer value since.</summary>
-    private IReadOnlyList<EncryptedSecretValue> WithoutReplaced(string name, DeployRequest request, IReadOnlyList<EncryptedSecretValue> values)
+    private IReadOnlyList<EncryptedSecretValue> WithoutReplaced(StackRevision? deployed, IReadOnlyList<EncryptedSecretValue> values)
     {
-        if (!request.KeepsFiles || run.State.FindStack(name) is not { } stack || run.State.FindStackRevision(name, stack.Revision) is not { } deployed)
+        if (deployed is null)
             return values;
         var bundle = Opened(deployed);
-        var kept = readCompose(name, bundle) is ComposeReadOutcome.ParsedCompose read
+        var kept = readCompose(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
             ? new ComposeBundleSecretReader(secrets).Read(read.Stack, bundle with { Variables = read.Variables }, []) : [];
         return [.. values.Where(v => run.State.FindSecret(v.Kind, v.Name) is not { } newest || newest.CreatedAt <= deployed.CreatedAt
             || !kept.Any(k => (k.Kind, k.Name, k.Fingerprint) == (v.Kind, v.Name, v.Fingerprint)))];
     }
 
-    private DeployRequest WithKeptFiles(string name, DeployRequest request) =>
-        request.KeepsFiles && run.State.FindStack(name) is { } stack && run.State.FindStackRevision(name, stack.Revision) is { } revision
-            ? request with { Bundle = Completed(request.Bundle, Opened(revision)) }
-            : request;
+    /// <returns>The revision whose files complete those of the request; null if it keeps none.</returns>
+    private StackRevision? KeptBy(string name, DeployRequest request) =>
+        request.KeepsFiles && run.State.FindStack(name) is { } stack ? run.State.FindStackRevision(name, stack.Revision) : null;
 
     // The images that a client sent stood for the names in the files of that time, and only until a registry had the name.
-    private DeployRequest WithoutRenamedImages(string name, StackSpec stack, DeployRequest request)
+    private static DeployRequest WithoutRenamedImages(StackRevision? deployed, StackSpec stack, DeployRequest request)
     {
-        if (!request.KeepsFiles || run.State.FindStack(name) is not { } known || run.State.FindStackRevision(name, known.Revision) is not { } deployed)
+        if (deployed is null)
             return request;
         var same = stack.Services.Where(s => deployed.Services.Any(d => d.Name == s.Name && d.Container.Image == s.Container.Image && d.Container.ImageDigest is null)).Select(s => s.Name).ToHashSet();
         return request with { Bundle = request.Bundle with { BuiltImages = OfSame(request.Bundle.BuiltImages), LocalImages = OfSame(request.Bundle.LocalImages) } };

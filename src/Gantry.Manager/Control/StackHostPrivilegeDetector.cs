@@ -17,6 +17,8 @@ namespace Gantry.Manager.Control;
 /// </summary>
 internal static class StackHostPrivilegeDetector
 {
+    private const string RootRule = "user=root";
+
     /// <returns>One for each field that asks for such access.</returns>
     public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
     [
@@ -24,7 +26,7 @@ internal static class StackHostPrivilegeDetector
         .. stack.Services.SelectMany(s => OfCreation(state, s.Name, s.Container)),
 
         // A file that takes root away from a service and its sidecar must not be refused for what it replaces.
-        .. NeighboursOf(state, stack).SelectMany(s => OfTasks(state, s).Where(p => p.Rule != "user=root" || s.Stack != stack.Name || stack.Services.All(own => own.Name != s.Name))),
+        .. NeighboursOf(state, stack).SelectMany(s => OfTasks(state, s).Where(p => p.Rule != RootRule || s.Stack != stack.Name || stack.Services.All(own => own.Name != s.Name))),
         .. stack.Networks.SelectMany(n => OfNetwork(state, n)),
         .. stack.Networks.SelectMany(n => OfSubnets(state, stack.Name, n)),
         .. OfVolumes(stack.Volumes),
@@ -84,7 +86,7 @@ internal static class StackHostPrivilegeDetector
     public static IEnumerable<Privilege> OfUser(Snapshot state, string field, string? user) =>
         !state.Settings.RunAsNonRoot || (user?.Split(':')[0] is { } id && id.All(char.IsAsciiDigit) && int.TryParse(id, CultureInfo.InvariantCulture, out var number) && number > 0)
             ? []
-            : [Privilege.Of($"{field}: may be root (this cluster requires a number other than 0)", "user", "root")];
+            : [new Privilege($"{field}: may be root (this cluster requires a number other than 0)", RootRule)];
 
     public static IEnumerable<Privilege> OfVolume(Snapshot state, string volume) => OfVolume(state, volume, state.FindVolume(volume)?.Spec.External == true);
 
@@ -191,7 +193,7 @@ internal static class StackHostPrivilegeDetector
         .. container.PreStop.Where(h => h.User is not null).SelectMany(h => OfUser(state, "pre_stop.user", h.User)),
         .. container.SecurityOpt.LastOrDefault(o => o.StartsWith("no-new-privileges", StringComparison.Ordinal)) is "no-new-privileges" or "no-new-privileges:true" or "no-new-privileges=true"
             ? (Privilege[])[]
-            : [Privilege.Of("security_opt: may become root (this cluster requires no-new-privileges)", "user", "root")],
+            : [new Privilege("security_opt: may become root (this cluster requires no-new-privileges)", RootRule)],
     ];
 
     private static Privilege OfDriver(string section, string field, string driver, IReadOnlyDictionary<string, string> options)

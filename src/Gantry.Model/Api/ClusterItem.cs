@@ -89,3 +89,20 @@ public sealed record CaRotationItem(
 
 /// <summary>A node that does not use a certificate of the new CA yet.</summary>
 public sealed record CaRotationPendingNode(NodeId Id, string Name, NodeState State);
+
+/// <summary>Response of <c>GET /v1/system</c>.</summary>
+public sealed record ServerStatus(
+    string Version,
+    string ClusterId,
+    string NodeName,
+    string Revision,
+    DateTimeOffset StartedAt,
+    string EngineVersion,
+    string StoreBackend,
+    IReadOnlyList<ServerSelfCheckResult> Checks);
+
+/// <param name="Problem">What is wrong and what to do; null when the check passes.</param>
+public sealed record ServerSelfCheckResult(string Name, string? Problem, string? Detail = null);
+
+/// <summary>Response of <c>GET /ready</c> on the telemetry port.</summary>
+public sealed record ReadinessResponse(bool Ready, IReadOnlyList<ServerSelfCheckResult> Checks);

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using Gantry.Model.Networks;
 
 namespace Gantry.Model.Api;
 
@@ -66,3 +67,11 @@ public sealed record ImageItem(string Reference, string? Identity, bool IsLocal,
 /// <param name="Digest"><c>sha256:…</c>; null if it is unknown.</param>
 /// <param name="Problem">Why it is unknown, for people.</param>
 public sealed record ImageTagResolution(string? Digest, string? Problem);
+
+/// <summary>The networks of all nodes as they are at this moment.</summary>
+/// <param name="Findings">What does not agree, one sentence each.</param>
+/// <param name="Missing">Names of nodes that did not answer.</param>
+public sealed record ClusterNetworkStatus(IReadOnlyList<NodeNetworkStatus> Nodes, IReadOnlyList<NetworkInconsistency> Findings, IReadOnlyList<string> Missing);
+
+/// <param name="Service">Full name; null if it concerns the whole node.</param>
+public sealed record NetworkInconsistency(string Node, string? Service, string Text);
