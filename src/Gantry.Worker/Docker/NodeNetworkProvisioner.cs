@@ -128,14 +128,19 @@ internal sealed class NodeNetworkProvisioner(
             ]);
     }
 
-    /// <exception cref="EngineException">It cannot be created, or a foreign network has its name.</exception>
-    public async Task EnsureAsync(string network, CancellationToken ct)
+    /// <param name="mustBePlain">Refuses a network that is external or more than a bridge without options.</param>
+    /// <exception cref="EngineException">It cannot be created, a foreign network has its name, or it is not plain.</exception>
+    public async Task EnsureAsync(string network, bool mustBePlain, CancellationToken ct)
     {
-        if (IsReady(network))
+        // `docker system prune` removes every network without a running container. A list is cheap: an inspection
+        // reads all containers on the network.
+        var wasReady = IsReady(network);
+        List<NetworkDetails> made = wasReady || mustBePlain ? [.. (await ListOursAsync(ct)).Where(n => n.Name == network)] : [];
+        if (mustBePlain)
+            RequirePlain(network, made);
+        if (wasReady)
         {
-            // `docker system prune` removes every network without a running container. A list is cheap: an inspection
-            // reads all containers on the network.
-            if ((await engine.Networks.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}"), ct)).Any(n => n.Name == network))
+            if (made.Count > 0)
                 return;
             lock (_ready)
                 _ready.Remove(network);
@@ -156,17 +161,6 @@ internal sealed class NodeNetworkProvisioner(
         {
             _one.Release();
         }
-    }
-
-    /// <summary>Checks a network as it is assigned and as it is here, either of which may have changed since the deploy.</summary>
-    /// <exception cref="EngineException">It is not of this cluster, or is more than a bridge without options.</exception>
-    public async Task RequirePlainAsync(string network, CancellationToken ct)
-    {
-        if (_assigned.GetValueOrDefault(network)?.Spec is not { } spec)
-            return;
-        var made = (await engine.Networks.ListAsync(EngineObjectFilter.None, ct)).Where(n => n.Name == network && IsOurs(n)).Select(n => NetworkCreateRequestMapper.SpecOf(n, spec));
-        if (spec.External || made.Append(spec).Any(HostPrivilegeDetector.ReachesOut))
-            throw EngineException.Refused(null, new EngineCallDescription("join the network", network), "it is external or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
     }
 
     /// <returns>The attachments with an address of their own on networks where others are fixed.</returns>
@@ -203,7 +197,7 @@ internal sealed class NodeNetworkProvisioner(
         await _one.WaitAsync(ct);
         try
         {
-            var ours = await engine.Networks.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}"), ct);
+            var ours = await ListOursAsync(ct);
             lock (_ready)
                 _dropped.IntersectWith(ours.Select(n => n.Name));
 
@@ -217,7 +211,17 @@ internal sealed class NodeNetworkProvisioner(
         }
     }
 
+    /// <summary>The engine's networks that this cluster has created.</summary>
+    public Task<IReadOnlyList<NetworkDetails>> ListOursAsync(CancellationToken ct) => engine.Networks.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}"), ct);
+
     public void Dispose() => _one.Dispose();
+
+    // As it is assigned and as it is here, either of which may have changed since the deploy.
+    private void RequirePlain(string network, List<NetworkDetails> made)
+    {
+        if (_assigned.GetValueOrDefault(network)?.Spec is { } spec && (spec.External || made.Select(n => NetworkCreateRequestMapper.SpecOf(n, spec)).Append(spec).Any(HostPrivilegeDetector.ReachesOut)))
+            throw EngineException.Refused(null, new EngineCallDescription("join the network", network), "it is external or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
+    }
 
     private bool IsReady(string network)
     {
@@ -328,7 +332,7 @@ internal sealed class NodeNetworkProvisioner(
     private async Task<NetworkDetails?> OwnerOfAsync(string subnet, CancellationToken ct)
     {
         var wanted = IPNetwork.Parse(subnet);
-        return (await engine.Networks.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}"), ct)).FirstOrDefault(n =>
+        return (await ListOursAsync(ct)).FirstOrDefault(n =>
             n.Addressing.Ranges().Any(r => IPNetwork.TryParse(r, out var range) && range.Overlaps(wanted)));
     }
 

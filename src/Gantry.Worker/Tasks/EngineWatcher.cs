@@ -9,12 +9,20 @@ namespace Gantry.Worker.Tasks;
 internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReconciler tasks, TimeProvider time, ILogger<EngineWatcher> log)
     : BackgroundService
 {
+    /// <summary>In a row. One may be a busy engine, and the tasks of a node without one are replaced.</summary>
+    private const int TimeoutsOfDeadlock = 2;
+
+    private const string Deadlock = "Docker answers pings, but has not answered a request to list networks for a minute, and cannot start or stop containers then. "
+        + "Restart it (systemctl restart docker). If it is older than 23.0, upgrade it: those versions can deadlock like this.";
+
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PingPeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ListPeriod = TimeSpan.FromSeconds(15);
 
     private readonly ChangeSignal _turned = new();
     private volatile string? _problem;
     private volatile int _lost;
+    private volatile int _listTimeouts;
 
     /// <summary>Why the engine does not respond; null while it does.</summary>
     public string? Problem => _problem;
@@ -26,7 +34,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
     public int Lost => _lost;
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(ListenAsync(stoppingToken), PingAsync(stoppingToken));
+        Task.WhenAll(ListenAsync(stoppingToken), PingAsync(stoppingToken), ListNetworksAsync(stoppingToken));
 
     private async Task ListenAsync(CancellationToken ct)
     {
@@ -85,7 +93,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
             try
             {
                 await node.Engine.PingAsync(ct);
-                Become(null);
+                Become(_listTimeouts >= TimeoutsOfDeadlock ? Deadlock : null);
                 await RecoverVolumesAsync(ct);
             }
             catch (EngineException failure) when (!ct.IsCancellationRequested)
@@ -99,6 +107,31 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
             }
         }
         while (await timer.WaitForNextTickAsync(ct));
+    }
+
+    // A ping takes none of the engine's locks. This list takes those that every start and stop needs (moby#46661).
+    private async Task ListNetworksAsync(CancellationToken ct)
+    {
+        using var timer = new PeriodicTimer(ListPeriod, time);
+        while (await timer.WaitForNextTickAsync(ct))
+        {
+            try
+            {
+                await node.Networks.ListOursAsync(ct);
+                _listTimeouts = 0;
+            }
+            catch (EngineException silent) when (silent.Failure == EngineFailureReason.DeadlinePassed)
+            {
+                // An engine that does not answer pings either may just be starting, and is back with the first that it answers.
+                if (_problem is null)
+                    _listTimeouts++;
+            }
+            catch (Exception) when (!ct.IsCancellationRequested)
+            {
+                // Loop boundary. Any other failure is an answer, or fails the ping too.
+                _listTimeouts = 0;
+            }
+        }
     }
 
     // Apart from the ping: what the engine refuses here does not mean that it fails.

@@ -22,11 +22,7 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
     {
         RefuseUngranted(task);
         foreach (var attachment in task.Container.Networks)
-        {
-            if (task.PlainNetworks?.Contains(attachment.Network) is true)
-                await node.Networks.RequirePlainAsync(attachment.Network, ct);
-            await node.Networks.EnsureAsync(attachment.Network, ct);
-        }
+            await node.Networks.EnsureAsync(attachment.Network, mustBePlain: task.PlainNetworks?.Contains(attachment.Network) is true, ct);
 
         foreach (var volume in task.Container.VolumeNames())
             await node.Volumes.EnsureAsync(volume, mustBePlain: task.PlainVolumes?.Contains(volume) is true, ct);

@@ -23,7 +23,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await MakeAsync("ext", "10.55.77.0/24", "10.55.77.9");
         _worker.Node.Networks.Assign([External("ext")]);
 
-        await _worker.Node.Networks.EnsureAsync("ext", Ct);
+        await _worker.Node.Networks.EnsureAsync("ext", mustBePlain: false, Ct);
 
         Assert.Equal(new ExternalNetworkSubnet("10.55.77.0/24", "10.55.77.9"), _worker.Learned["ext"]);
         Assert.Equal(IPAddress.Parse("10.55.77.9"), _worker.Node.Networks.GatewayOf("ext"));
@@ -41,7 +41,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         Assert.Empty(_worker.Learned);
 
         await MakeAsync("ext", "10.55.78.0/24", "10.55.78.1");
-        await _worker.Node.Networks.EnsureAsync("ext", Ct);
+        await _worker.Node.Networks.EnsureAsync("ext", mustBePlain: false, Ct);
         Assert.Equal("10.55.78.0/24", _worker.Learned["ext"].Subnet);
     }
 
@@ -50,7 +50,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     {
         _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default") { Driver = "overlay" }, "shop", "10.128.0.0/25", [])]);
 
-        await _worker.Node.Networks.EnsureAsync("shop_default", Ct);
+        await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
 
         Assert.Equal("bridge", (await _worker.Engine.Networks.InspectAsync("shop_default", Ct)).Driver);
         Assert.Equal("overlay", Assert.Single((await _worker.Node.Networks.SurveyAsync(Ct)).Made).Driver);
@@ -61,10 +61,10 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     public async Task A_network_that_somebody_removed_is_created_again_for_the_next_task()
     {
         _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])]);
-        await _worker.Node.Networks.EnsureAsync("shop_default", Ct);
+        await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
         await _worker.Engine.Networks.RemoveAsync("shop_default", Ct);
 
-        await _worker.Node.Networks.EnsureAsync("shop_default", Ct);
+        await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
 
         Assert.Contains(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n => n.Name == "shop_default");
     }
@@ -86,8 +86,8 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         };
         _worker.Node.Networks.Assign([network]);
 
-        await Assert.ThrowsAsync<SubnetUnavailableException>(() => _worker.Node.Networks.EnsureAsync("shop_default", Ct));
-        await _worker.Node.Networks.EnsureAsync("shop_default", Ct);
+        await Assert.ThrowsAsync<SubnetUnavailableException>(() => _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct));
+        await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
 
         Assert.Empty(_worker.Node.Networks.Refused);
     }
@@ -219,7 +219,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     {
         var (old, next) = (Of("shop_old"), Of("shop_new"));
         _worker.Node.Networks.Assign([old, next]);
-        await _worker.Node.Networks.EnsureAsync("shop_old", Ct);
+        await _worker.Node.Networks.EnsureAsync("shop_old", mustBePlain: false, Ct);
         var task = OnNetwork("shop_new");
         _worker.Run(task);
         var said = await _worker.SaysAsync(task, o => o.Message.Contains("'shop_old'", StringComparison.Ordinal));
@@ -245,7 +245,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         };
         _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])]);
 
-        var all = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => _worker.Node.Networks.EnsureAsync("shop_default", Ct)));
+        var all = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct)));
         await _worker.AdvanceUntilAsync(() => all.IsCompleted);
         await all;
 
@@ -291,7 +291,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         };
         var assigned = new AssignedNetwork(made, "shop", "10.128.0.0/25", []);
         _worker.Node.Networks.Assign([assigned]);
-        await _worker.Node.Networks.EnsureAsync("shop_back", Ct);
+        await _worker.Node.Networks.EnsureAsync("shop_back", mustBePlain: false, Ct);
         Assert.Equal(Text(made with { Subnet = "10.128.0.0/25" }), Text(Assert.Single((await _worker.Node.Networks.SurveyAsync(Ct)).Made)));
 
         _worker.Node.Networks.Assign([assigned with { Spec = new NetworkSpec("shop_back") }]);

@@ -2,6 +2,7 @@ using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Tasks;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -56,6 +57,27 @@ public sealed class EngineAwayTests : IAsyncDisposable
         _worker.Tasks.Find(task.Id)!.MarkStale();
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(1));
         Assert.False(IsReached(task));
+    }
+
+    [Fact]
+    public async Task An_engine_that_answers_pings_but_lets_two_lists_of_networks_time_out_is_away_until_it_answers_one()
+    {
+        var (isStuck, timeouts) = (true, 0);
+        _worker.Engine.Gate.Fault = call =>
+        {
+            if (call.Operation != "list networks" || !Volatile.Read(ref isStuck))
+                return null;
+            Interlocked.Increment(ref timeouts);
+            return EngineException.DeadlinePassed(call, new EngineAddress("/simulated/docker.sock"), EngineTimeouts.Default.Call);
+        };
+        await _watch.StartAsync(Ct);
+
+        await _worker.AdvanceUntilAsync(() => _watch.Problem is not null);
+        Assert.Equal(2, Volatile.Read(ref timeouts));
+        Assert.Contains("systemctl restart docker", _watch.Problem, StringComparison.Ordinal);
+
+        Volatile.Write(ref isStuck, false);
+        await _worker.AdvanceUntilAsync(() => _watch.Problem is null);
     }
 
     public async ValueTask DisposeAsync()

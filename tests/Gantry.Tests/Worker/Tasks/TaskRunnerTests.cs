@@ -337,7 +337,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         if (wasMadeWithOption)
         {
             Assign(hasOption: true);
-            await _worker.Node.Networks.EnsureAsync("shop_default", TestContext.Current.CancellationToken);
+            await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, TestContext.Current.CancellationToken);
         }
 
         Assign(isAssignedWithOption);
