@@ -30,6 +30,7 @@ internal sealed class OwnEngine : IAsyncDisposable
     private readonly ConcurrentDictionary<string, ClusterContainer> _known = new();
     private Process? _process;
     private HeldNamespace? _mounts;
+    private (Process? Process, string Message)? _hang;
 
     private OwnEngine(string? dataRoot, HostNamespace? host)
     {
@@ -144,7 +145,36 @@ internal sealed class OwnEngine : IAsyncDisposable
     public void Thaw() => Signal(HostProcesses.Continue);
 
     /// <summary>The docker command, asking this engine.</summary>
-    public Task<string> DockerAsync(CancellationToken ct, params string[] command) => HostTool.RunAsync(ct, ["docker", "-H", $"unix://{SocketPath}", .. command]);
+    /// <exception cref="TimeoutException">With where the engine waits. Later commands fail with it at once: they would wait as long.</exception>
+    public async Task<string> DockerAsync(CancellationToken ct, params string[] command)
+    {
+        if (_hang is { } known && known.Process == _process)
+            throw new TimeoutException(known.Message);
+        try
+        {
+            return await HostTool.RunAsync(ct, ["docker", "-H", $"unix://{SocketPath}", .. command]);
+        }
+        catch (TimeoutException silent) when (!HasExited)
+        {
+            _hang = (_process, $"{silent.Message} Where dockerd waits for a lock:\n{await WaitingForLocksAsync(ct)}");
+            throw new TimeoutException(_hang.Value.Message, silent);
+        }
+    }
+
+    /// <returns>Of its goroutines that wait for a lock, how many do so in which functions.</returns>
+    private async Task<string> WaitingForLocksAsync(CancellationToken ct)
+    {
+        const int DumpStacks = 10;
+        Signal(DumpStacks);
+        await Eventually.HoldsAsync(async token => (await File.ReadAllTextAsync(LogPath, token)).Contains("goroutine stacks written", StringComparison.Ordinal), Patience, () => Task.FromResult("dockerd has written its stacks"), ct);
+        var waiting =
+            from file in Directory.EnumerateFiles(ExecRoot, "goroutine-stacks-*.log")
+            from goroutine in File.ReadAllText(file).Split("\n\n")
+            where goroutine.Contains("Mutex).Lock", StringComparison.Ordinal) || goroutine.Contains("Mutex).RLock", StringComparison.Ordinal)
+            let calls = goroutine.Split('\n').Where(line => line.StartsWith("github.com/", StringComparison.Ordinal) && line.Contains('(', StringComparison.Ordinal))
+            select string.Join(" < ", calls.Take(3).Select(call => call[..call.LastIndexOf('(')].Split('/')[^1]));
+        return string.Join('\n', waiting.CountBy(calls => calls).Select(same => $"{same.Value} in {same.Key}"));
+    }
 
     /// <returns>The ids of all containers that run, whether the engine answers or not. On a host of its own only.</returns>
     public IReadOnlyList<string> RunningIds() => [.. HostProcesses.Under(Host.Name).Select(p => p.Container).Distinct()];
