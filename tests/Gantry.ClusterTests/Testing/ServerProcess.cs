@@ -69,6 +69,9 @@ internal sealed class ServerProcess : IAsyncDisposable
     /// <inheritdoc cref="GantryProcess.PeakMemory"/>
     public long PeakMemory => _process.PeakMemory;
 
+    /// <inheritdoc cref="GantryProcess.OwnMemory"/>
+    public long OwnMemory => _process.OwnMemory;
+
     /// <param name="engineSocket">Another way to the engine than the usual one.</param>
     public static Task<ServerProcess> StartAsync(LocalEngine engine, CancellationToken ct, string? engineSocket = null) =>
         StartAsync(new ServerPlace(engine.Engine, engineSocket ?? engine.Address.SocketPath), ct);
