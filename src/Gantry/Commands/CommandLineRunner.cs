@@ -56,6 +56,9 @@ internal static class CommandLineRunner
     private static async Task<int> ParseAndRunAsync(
         IReadOnlyList<string> args, CliEnvironment environment, Func<IReadOnlyList<Command>> roles, CancellationToken ct)
     {
+        // What scripts and installers ask of every program.
+        if (args is ["--version"])
+            args = ["version", "--client"];
         var root = CommandTree.For(args, environment, roles);
         var parsed = root.Parse(ExecArgumentSplitter.Separated(args), new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (CommandLineErrorReporter.OfUnknownOption(parsed) is { } unknown)

@@ -238,12 +238,14 @@ public sealed class CommandTests
         Assert.Equal(["first", "second", "third *"], (await run.RunAsync("context", "ls", "--format", "{{.Name}}")).Out.TrimEnd('\n').Split('\n'));
     }
 
-    [Fact]
-    public async Task The_clients_version_needs_no_server()
+    [Theory]
+    [InlineData("version --client")]
+    [InlineData("--version")]
+    public async Task The_clients_version_needs_no_server(string line)
     {
         await using var server = new ScriptedServer();
 
-        var result = await new CliRun(server).RunAsync("version", "--client");
+        var result = await new CliRun(server).RunAsync(line.Split(' '));
 
         Assert.Equal((0, 1), (result.ExitCode, result.Out.Count(c => c == '\n')));
         Assert.Empty(server.Requests);
