@@ -37,9 +37,9 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             return new ObjectChangeOutcome<User>.Rejected(problem);
         tx.Put(next);
 
-        // Whoever knew the old password may have logged in with it.
-        if (hash is not null && known.PasswordHash is not null)
-            Revoke(tx, name, c => c.Kind == CredentialKind.Session);
+        // Whoever knew the old password may have logged in with it, and an open page offers what the old roles allowed.
+        if ((hash is not null && known.PasswordHash is not null) || Differ(known.Roles, next.Roles) || Differ(known.Groups, next.Groups))
+            EndSessions(tx, name);
         var isNew = state.FindUser(name) is null;
         tx.AddEvent(new ClusterEvent(now, isNew ? EventType.UserCreated : EventType.UserUpdated, $"{actor} {(isNew ? "created" : "changed")} user {name}: {RolesText(next)}{RulesText(next.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
         return new ObjectChangeOutcome<User>.Succeeded(next);
@@ -70,6 +70,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                 if (RuleProblem(request.AllowRules) is { } problem)
                     return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
                 var group = new UserGroup(name, request.Roles, tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow()) { AllowRules = [.. request.AllowRules?.Distinct() ?? []] };
+                if (tx.State.FindUserGroup(name) is { } before && Differ(before.Roles, group.Roles))
+                    tx.State.Users.Where(u => u.Groups.Contains(name)).ToList().ForEach(member => EndSessions(tx, member.Name));
                 tx.Put(group);
                 tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.GroupUpdated, $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{RulesText(group.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
                 return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
@@ -91,6 +93,10 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             },
             dryRun,
             ct);
+
+    private static bool Differ<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) => !before.All(after.Contains) || !after.All(before.Contains);
+
+    private static void EndSessions(Transaction tx, string user) => Revoke(tx, user, c => c.Kind == CredentialKind.Session);
 
     private static void Revoke(Transaction tx, string user, Func<Credential, bool> isMeant)
     {

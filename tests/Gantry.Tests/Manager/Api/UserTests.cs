@@ -354,6 +354,25 @@ public sealed class UserTests
         }
     }
 
+    [Theory]
+    [InlineData("/v1/users/vera", """{"roles":["deployer"]}""", HttpStatusCode.Unauthorized)]
+    [InlineData("/v1/users/vera", """{"groups":[]}""", HttpStatusCode.Unauthorized)]
+    [InlineData("/v1/groups/team", """{"roles":["operator"]}""", HttpStatusCode.Unauthorized)]
+    [InlineData("/v1/users/vera", """{"roles":["viewer"],"allowAdd":["cap_add=NET_ADMIN"]}""", HttpStatusCode.OK)]
+    [InlineData("/v1/groups/team", """{"roles":["deployer:shop"]}""", HttpStatusCode.OK)]
+    public async Task A_session_ends_with_a_change_of_its_users_roles_and_with_no_other(string path, string change, HttpStatusCode expected)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        using var group = await rig.SendAsync(HttpMethod.Put, "/v1/groups/team", """{"roles":["deployer:shop"]}""");
+        using var user = await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", $$"""{"roles":["viewer"],"groups":["team"],"password":"{{Password}}"}""");
+        using var login = await LogInAsync(rig, new LoginRequest("vera", Password, Browser: true));
+
+        using var changed = await rig.SendAsync(HttpMethod.Put, path, change);
+
+        using var me = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]));
+        Assert.Equal((HttpStatusCode.OK, expected), (changed.StatusCode, me.StatusCode));
+    }
+
     private static async Task<string> TextAsync(ApiRig rig, string path, string authorization, HttpStatusCode expected)
     {
         using var answer = await rig.SendAsync(HttpMethod.Get, path, null, ("Authorization", authorization));
