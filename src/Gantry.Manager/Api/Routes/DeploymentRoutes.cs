@@ -21,7 +21,9 @@ internal static class DeploymentRoutes
 
     public static void MapDeployments(this ApiRouteTable routes, ControlApiDependencies api)
     {
-        routes.List("/v1/deployments", "Returns deployments, newest first.", http => WatchableLists.Deployments(http.QueryText("stack")), [], ("stack", "Only return deployments of this stack."));
+        routes.List(
+            "/v1/deployments", "Returns deployments, newest first.", http => WatchableLists.Deployments(http.QueryText("stack"), http.QueryFlag("brief")), [],
+            ("stack", "Only return deployments of this stack."), ("brief", "true: leave out what became of each task, which is most of a deployment."));
         routes.Stream(
             "/v1/deployments/{deployment}",
             new RouteMetadata(AccessLevel.Read, "Returns a deployment. With watch=true, streams its changes until it has finished.")

@@ -99,14 +99,12 @@ internal static class WatchableLists
         ApiJsonContext.Default.WatchEventDrainBlockingTask);
 
     /// <param name="stack">Null: all.</param>
-    /// <param name="only">A single deployment; null: all.</param>
-    public static WatchableList<Deployment> Deployments(string? stack, DeploymentId? only = null) => new(
-        state => (stack is null ? state.Deployments : state.DeploymentsOf(stack)).OrderByDescending(d => d.CreatedAt).ThenBy(d => d.Id),
+    /// <param name="isBrief">Without <see cref="Deployment.Tasks"/>.</param>
+    public static WatchableList<Deployment> Deployments(string? stack, bool isBrief) => new(
+        state => (stack is null ? state.Deployments : state.DeploymentsOf(stack)).OrderByDescending(d => d.CreatedAt).ThenBy(d => d.Id).Select(d => isBrief ? d with { Tasks = [] } : d),
         item => item.Id.ToString(),
-        (state, id) => state.Find(DeploymentId.Parse(id)),
-        (_, change) => change is ObjectChange.Of<Deployment> { Latest: var deployment } && Is(deployment.Stack, stack) && (only is null || only == deployment.Id)
-            ? [deployment.Id.ToString()]
-            : [],
+        (state, id) => state.Find(DeploymentId.Parse(id)) is { } found ? isBrief ? found with { Tasks = [] } : found : null,
+        (_, change) => change is ObjectChange.Of<Deployment> { Latest: var deployment } && Is(deployment.Stack, stack) ? [deployment.Id.ToString()] : [],
         ApiJsonContext.Default.ListResponseDeployment,
         ApiJsonContext.Default.WatchEventDeployment)
     {

@@ -30,6 +30,8 @@ public sealed class ControlApiDependenciesTests
         Assert.Equal("running", (await rig.GetAsync("/v1/stacks/shop", ApiJsonContext.Default.StackItem)).State);
         Assert.Equal(2, Assert.Single((await rig.GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem)).Items).Tasks);
         Assert.Equal(DeploymentState.Succeeded, (await rig.GetAsync($"/v1/deployments/{change.DeploymentId}", ApiJsonContext.Default.Deployment)).State);
+        Assert.Equal(2, Assert.Single((await rig.GetAsync("/v1/deployments", ApiJsonContext.Default.ListResponseDeployment)).Items).Tasks.Count);
+        Assert.Empty(Assert.Single((await rig.GetAsync("/v1/deployments?brief=true", ApiJsonContext.Default.ListResponseDeployment)).Items).Tasks);
         Assert.Contains((await rig.GetAsync("/v1/events?stack=shop", ApiJsonContext.Default.ListResponseEventItem)).Items, e => e.Event.Type == "stack.deployed");
         Assert.Equal("web:1", Assert.Single((await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items).Reference);
     }
