@@ -65,7 +65,7 @@ make_gantry_image() {
   mkdir -p "$root$xtables"
   cp -d "$xtables"/lib{xt,ipt,ip6t}_*.so "$root$xtables"
   # Gantry reads only the forwarding chains of the table `filter`, which cannot hold these.
-  rm -f "$root$xtables"/lib*_{*NAT,MASQUERADE,REDIRECT,NETMAP,?NPT,TRACE,TPROXY,CHECKSUM,DSCP,TOS,TTL,HL,ECN,TCPOPTSTRIP,rpfilter,CT,NOTRACK,*SECMARK,ULOG,socket}.so
+  rm -f "$root$xtables"/lib*_{*NAT,MASQUERADE,REDIRECT,NETMAP,?NPT,TRACE,TPROXY,CHECKSUM,DSCP,TOS,TTL,HL,ECN,TCPOPTSTRIP,rpfilter,CT,NOTRACK,*SECMARK,ULOG,CLUSTERIP,socket}.so
   cp -L /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
   cp -a /usr/share/zoneinfo "$root/usr/share/"
   # Other forms of the same data, which .NET does not read.

@@ -97,9 +97,12 @@ internal static class PageSpeed
         await browser.OpenAsync("services/many_one");
         await page.GetByRole(AriaRole.Status).Filter(new() { HasText = $"{Tasks}" }).WaitForAsync();
         await Task.Delay(Settle, time, ct);
+        var firstRow = page.GetByRole(AriaRole.Link, new() { Name = "many_one.1", Exact = true });
+        await firstRow.HoverAsync();
         await page.EvaluateAsync(NoteLongest);
         for (var i = 0; i < Scrolls; i++)
             await page.Mouse.WheelAsync(0, ScrolledPixels);
+        await firstRow.WaitForAsync(new() { State = WaitForSelectorState.Detached });
         foreach (var column in (string[])["State", "Task", "Since"])
             await page.GetByRole(AriaRole.Button, new() { Name = column, Exact = true }).ClickAsync();
         await page.GetByLabel("Filter").PressSequentiallyAsync("one.77");

@@ -10,10 +10,12 @@ namespace Gantry.Web.Client;
 /// <summary>What the cluster looks like now: kept up to date for all pages by a few streams, and reconnected when they end.</summary>
 public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : IDisposable
 {
+    /// <summary>What pages of nodes say instead unless <see cref="MaySeeNodes"/>.</summary>
+    public const string NodesAreHidden = "You may see single stacks, not the machines they run on.";
+
     /// <summary>Left to the browser once the overview is there, to draw it before the page gets busy with the rest.</summary>
     public static readonly TimeSpan FirstPaint = TimeSpan.FromMilliseconds(30);
 
-    private const int MostEvents = 200;
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Pages that take long to render do so less often, and leave time to read what arrives and to answer their reader.</summary>
@@ -54,7 +56,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
 
     public LiveList<Deployment> Deployments { get; } = new(WatchableApiLists.Deployments);
 
-    public LiveList<EventItem> Events { get; } = new(WatchableApiLists.Events(MostEvents));
+    public LiveList<EventItem> Events { get; } = new(WatchableApiLists.Events(stack: null));
 
     public IEnumerable<NodeItem> TroubledNodes => Nodes.Items.Where(n => n.Problem is not null || n.State is not (NodeState.Ready or NodeState.Unknown));
 

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.ServerSentEvents;
@@ -6,6 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Components.WebAssembly.Http;
+using static System.Net.Http.HttpCompletionOption;
 
 namespace Gantry.Web.Client;
 
@@ -13,6 +15,8 @@ namespace Gantry.Web.Client;
 public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
 {
     private const int LogChunk = 64 << 10;
+    private const int EventChunk = 32 << 10;
+    private const int LongList = 1 << 20;
 
     /// <summary>The server has said that it has no user yet.</summary>
     public bool NeedsFirstUser { get; private set; }
@@ -20,8 +24,9 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     /// <exception cref="ApiException">The server refused; the message is for people.</exception>
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct = default)
     {
-        using var answer = await OpenAsync(path, ct);
-        return (await answer.Content.ReadFromJsonAsync(type, ct))!;
+        using var answer = await OpenAsync(path, ResponseContentRead, ct);
+        var json = await answer.Content.ReadAsByteArrayAsync(ct);
+        return await new TimeSlicer(time).DeserializeAsync(json, type, ct);
     }
 
     /// <inheritdoc cref="GetAsync"/>
@@ -32,20 +37,20 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         var request = new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) };
         if (tag is not null)
             request.Headers.TryAddWithoutValidation("If-Match", tag);
-        using var answer = await SendAsync(request, CancellationToken.None);
+        using var answer = await SendAsync(request, ResponseContentRead, CancellationToken.None);
         return (await answer.Content.ReadFromJsonAsync(answerType))!;
     }
 
     /// <inheritdoc cref="GetAsync"/>
     public async Task SendAsync<TRequest>(HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type)
     {
-        using var answer = await SendAsync(new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) }, CancellationToken.None);
+        using var answer = await SendAsync(new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) }, ResponseContentRead, CancellationToken.None);
     }
 
     /// <inheritdoc cref="GetAsync"/>
     public async Task SendAsync(HttpMethod method, string path)
     {
-        using var answer = await SendAsync(new HttpRequestMessage(method, path), CancellationToken.None);
+        using var answer = await SendAsync(new HttpRequestMessage(method, path), ResponseContentRead, CancellationToken.None);
     }
 
     /// <summary>What containers write, as it arrives: first nothing, once the server answers, then all lines that are there at a time.</summary>
@@ -53,7 +58,7 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     /// <inheritdoc cref="GetAsync" path="/exception"/>
     public async IAsyncEnumerable<IReadOnlyList<LogLine>> ReadLogsAsync(string path, [EnumeratorCancellation] CancellationToken ct)
     {
-        using var answer = await OpenAsync(path, ct);
+        using var answer = await OpenAsync(path, ResponseHeadersRead, ct);
         yield return [];
         using var reader = new StreamReader(await answer.Content.ReadAsStreamAsync(ct), bufferSize: LogChunk);
         var chunk = new char[LogChunk];
@@ -72,41 +77,60 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     public async IAsyncEnumerable<ListUpdate<T>> WatchAsync<T>(WatchableApiList<T> resource, [EnumeratorCancellation] CancellationToken ct)
         where T : class
     {
-        using var answer = await OpenAsync($"{resource.Path}{(resource.Path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watch=true", ct);
-        var events = SseParser.Create(await answer.Content.ReadAsStreamAsync(ct), (name, data) => name == "list"
-            ? new ListUpdate<T>(JsonSerializer.Deserialize(data, resource.ListType())!.Items, null)
-            : new ListUpdate<T>(null, JsonSerializer.Deserialize(data, resource.ChangeType())));
-        await foreach (var change in events.EnumerateAsync(ct))
-            yield return change.Data;
+        using var answer = await OpenAsync($"{resource.Path}{(resource.Path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watch=true", ResponseHeadersRead, ct);
+
+        // The parser reads a kilobyte at a time, and each read from the browser takes milliseconds.
+        await using var buffered = PipeReader.Create(await answer.Content.ReadAsStreamAsync(ct), new StreamPipeReaderOptions(bufferSize: EventChunk)).AsStream();
+        await foreach (var told in SseParser.Create(buffered, static (_, data) => data.ToArray()).EnumerateAsync(ct))
+        {
+            yield return told.EventType == "list"
+                ? new ListUpdate<T>(await ReadListAsync(resource, told.Data, ct), null)
+                : new ListUpdate<T>(null, JsonSerializer.Deserialize(told.Data, resource.ChangeType()));
+        }
+    }
+
+    // 5,000 tasks take a browser one to three seconds.
+    private async Task<Dictionary<string, T>> ReadListAsync<T>(WatchableApiList<T> resource, byte[] json, CancellationToken ct)
+        where T : class
+    {
+        var slicer = new TimeSlicer(time);
+        var items = (await slicer.DeserializeAsync(json, resource.ListType(), ct)).Items;
+        var byId = new Dictionary<string, T>(items.Count);
+        await slicer.ForEachAsync(items, item => byId[resource.IdOf(item)] = item);
+
+        // Megabytes of buffers are left over. Collected later, they would stop the page while its reader scrolls or types.
+        if (json.Length > LongList)
+            GC.Collect();
+        return byId;
     }
 
     // Browsers abort requests when the machine's networks change, as they do when a container starts there. Reading again is safe.
-    private async Task<HttpResponseMessage> OpenAsync(string path, CancellationToken ct)
+    private async Task<HttpResponseMessage> OpenAsync(string path, HttpCompletionOption until, CancellationToken ct)
     {
         try
         {
-            return await SendAsync(Request(), ct);
+            return await SendAsync(Request(), until, ct);
         }
         catch (ApiException aborted) when (aborted.IsUnanswered)
         {
-            return await SendAsync(Request(), ct);
+            return await SendAsync(Request(), until, ct);
         }
 
         HttpRequestMessage Request()
         {
             var request = new HttpRequestMessage(HttpMethod.Get, path);
-            request.SetBrowserResponseStreamingEnabled(true);
+            request.SetBrowserResponseStreamingEnabled(until == ResponseHeadersRead);
             return request;
         }
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken ct)
+    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, HttpCompletionOption until, CancellationToken ct)
     {
         HttpResponseMessage answer;
         var sent = time.GetTimestamp();
         try
         {
-            answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
+            answer = await http.SendAsync(request, until, ct);
         }
         catch (HttpRequestException)
         {
@@ -128,8 +152,8 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     }
 }
 
-/// <param name="List">The whole list; null for a change.</param>
-public sealed record ListUpdate<T>(IReadOnlyList<T>? List, WatchEvent<T>? Change)
+/// <param name="List">The whole list by ID; null for a change.</param>
+public sealed record ListUpdate<T>(Dictionary<string, T>? List, WatchEvent<T>? Change)
     where T : class;
 
 /// <param name="status">0: no answer.</param>

@@ -6,7 +6,7 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
 {
     private const int MostGrown = 1_000;
 
-    private readonly Dictionary<string, T> _items = [];
+    private Dictionary<string, T> _items = [];
 
     public WatchableApiList<T> Resource => resource;
 
@@ -23,10 +23,7 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
     {
         if (change.List is { } all)
         {
-            _items.Clear();
-            foreach (var item in all)
-                _items[resource.IdOf(item)] = item;
-            IsLoaded = true;
+            (_items, IsLoaded) = (all, true);
         }
         else if (change.Change is { Item: { } item })
         {

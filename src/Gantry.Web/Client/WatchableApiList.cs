@@ -19,6 +19,8 @@ public sealed record WatchableApiList<T>(string Path, Func<T, string> IdOf, Func
 /// <summary>The lists that pages show.</summary>
 public static class WatchableApiLists
 {
+    public const int FirstEvents = 200;
+
     public static WatchableApiList<StackItem> Stacks { get; } = new("v1/stacks", s => s.Name, () => ApiJsonContext.Default.ListResponseStackItem, () => ApiJsonContext.Default.WatchEventStackItem);
 
     public static WatchableApiList<ServiceSummary> Services { get; } = new("v1/services", s => $"{s.Id}", () => WebUiJsonContext.Default.ListResponseServiceSummary, () => WebUiJsonContext.Default.WatchEventServiceSummary);
@@ -30,7 +32,8 @@ public static class WatchableApiLists
 
     public static WatchableApiList<NodeItem> Nodes { get; } = new("v1/nodes", n => $"{n.Id}", () => ApiJsonContext.Default.ListResponseNodeItem, () => ApiJsonContext.Default.WatchEventNodeItem);
 
-    public static WatchableApiList<Deployment> Deployments { get; } = new("v1/deployments", d => $"{d.Id}", () => ApiJsonContext.Default.ListResponseDeployment, () => ApiJsonContext.Default.WatchEventDeployment);
+    /// <summary>Without <see cref="Deployment.Tasks"/>: every page follows this list, and they would make it megabytes.</summary>
+    public static WatchableApiList<Deployment> Deployments { get; } = new("v1/deployments?brief=true", d => $"{d.Id}", () => ApiJsonContext.Default.ListResponseDeployment, () => ApiJsonContext.Default.WatchEventDeployment);
 
     public static WatchableApiList<JobItem> Jobs { get; } = new("v1/jobs", j => $"{j.Id}", () => ApiJsonContext.Default.ListResponseJobItem, () => ApiJsonContext.Default.WatchEventJobItem);
 
@@ -66,6 +69,8 @@ public static class WatchableApiLists
     public static WatchableApiList<DrainBlockingTask> Leaving(string node) =>
         new($"v1/nodes/{node}/leaving", t => $"{t.Id}", () => ApiJsonContext.Default.ListResponseDrainBlockingTask, () => ApiJsonContext.Default.WatchEventDrainBlockingTask);
 
-    public static WatchableApiList<EventItem> Events(int limit) =>
-        new($"v1/events?limit={limit}", e => $"{e.Revision} {e.Event.At:O} {e.Event.Message}", () => ApiJsonContext.Default.ListResponseEventItem, () => ApiJsonContext.Default.WatchEventEventItem) { TimeOf = e => e.Event.At };
+    /// <summary>The newest <see cref="FirstEvents"/>, and all that follow.</summary>
+    /// <param name="stack">Null: of the whole cluster.</param>
+    public static WatchableApiList<EventItem> Events(string? stack) =>
+        new($"v1/events?limit={FirstEvents}{(stack is null ? "" : $"&stack={stack}")}", e => $"{e.Revision} {e.Event.At:O} {e.Event.Message}", () => ApiJsonContext.Default.ListResponseEventItem, () => ApiJsonContext.Default.WatchEventEventItem) { TimeOf = e => e.Event.At };
 }

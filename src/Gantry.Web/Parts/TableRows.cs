@@ -1,3 +1,5 @@
+using Gantry.Web.Client;
+
 namespace Gantry.Web.Parts;
 
 /// <summary>The rows of a table, in the order and selection that its reader chose.</summary>
@@ -13,9 +15,6 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
     /// <summary>Shorter lists are sorted anew each time: what a column shows may come from elsewhere than the item.</summary>
     private const int Many = 100;
 
-    /// <summary>Placing so many rows takes a browser about 40 ms.</summary>
-    private const int MostPlacedAtOnce = 1_000;
-
     private readonly Dictionary<T, TableRow<T>> _byItem = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<IComparable, TableRow<T>> _byKey = [];
     private List<TableRow<T>> _sorted = [];
@@ -24,39 +23,44 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
 
     /// <param name="order">Null: by the key.</param>
     /// <param name="query">Words that all have to occur.</param>
-    /// <returns>Null if there is more to sort than one call does: ask again, after the browser has drawn.</returns>
-    public List<TableRow<T>>? Arrange(IReadOnlyCollection<T> items, TableSortOrder<T>? order, string query)
+    /// <returns>At once for up to 100 items. The next call must wait for it.</returns>
+    public async Task<List<TableRow<T>>> ArrangeAsync(IReadOnlyCollection<T> items, TableSortOrder<T>? order, string query, TimeSlicer slicer)
     {
-        if (order != _order || items.Count <= Many)
-            _sorted.ForEach(row => row.IsPlaced = false);
-        _order = order;
-        var unplaced = Find(items);
-        if (unplaced.Count > 0 || _sorted.Count != items.Count)
-            _sorted = Merge(unplaced);
-        if (_byItem.Count != items.Count)
-            ForgetMissing();
-        if (_sorted.Count < items.Count)
-            return null;
-        var words = query.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return words.Length == 0 ? _sorted : _sorted.FindAll(row => Array.TrueForAll(words, word => (row.Text ??= textOf(row.Item)).Contains(word, StringComparison.OrdinalIgnoreCase)));
-    }
-
-    /// <returns>The rows whose place is to be found now.</returns>
-    private List<TableRow<T>> Find(IReadOnlyCollection<T> items)
-    {
-        _round++;
-        List<TableRow<T>> unplaced = [];
-        foreach (var item in items)
+        var keepsPlaces = order == _order && items.Count > Many;
+        var unplaced = new List<TableRow<T>>();
+        T[] present = [.. items];
+        (_order, _round) = (order, _round + 1);
+        await slicer.ForEachAsync(present, item =>
         {
             var row = _byItem.GetValueOrDefault(item) ?? RowOf(item);
-            row.Round = _round;
-            if (row.IsPlaced || unplaced.Count == MostPlacedAtOnce)
-                continue;
-            row.SortedBy = _order?.By(item);
-            unplaced.Add(row);
+            (row.Round, row.IsPlaced) = (_round, row.IsPlaced && keepsPlaces);
+            if (!row.IsPlaced)
+                unplaced.Add(row);
+        });
+        if (unplaced.Count > 0 || _sorted.Count != present.Length)
+            await PlaceAsync(unplaced, slicer);
+
+        var words = query.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        if (words.Length == 0)
+            return _sorted;
+        var matching = new List<TableRow<T>>();
+        await slicer.ForEachAsync(_sorted, row =>
+        {
+            if (HasAll(row.Text ??= textOf(row.Item), words))
+                matching.Add(row);
+        });
+        return matching;
+    }
+
+    private static bool HasAll(string text, string[] words)
+    {
+        foreach (var word in words)
+        {
+            if (!text.Contains(word, StringComparison.OrdinalIgnoreCase))
+                return false;
         }
 
-        return unplaced;
+        return true;
     }
 
     /// <summary>The row of an item that has changed stays the same row: a button in it keeps the focus.</summary>
@@ -76,34 +80,32 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
         return _byItem[item] = row;
     }
 
-    private List<TableRow<T>> Merge(List<TableRow<T>> fresh)
+    // Into a new list: the table shows the old one meanwhile.
+    private async Task PlaceAsync(List<TableRow<T>> unplaced, TimeSlicer slicer)
     {
-        fresh.Sort(Compare);
-        var merged = new List<TableRow<T>>(_sorted.Count + fresh.Count);
-        var next = 0;
-        foreach (var row in _sorted)
+        var sorted = new List<TableRow<T>>(_sorted.Count + unplaced.Count);
+        await slicer.ForEachAsync(_sorted, row =>
         {
-            if (row.Round != _round || !row.IsPlaced)
-                continue;
-            while (next < fresh.Count && Compare(fresh[next], row) < 0)
-                merged.Add(fresh[next++]);
-            merged.Add(row);
-        }
-
-        merged.AddRange(fresh[next..]);
-        foreach (var row in fresh)
-            row.IsPlaced = true;
-        return merged;
+            if (row.Round != _round)
+                Forget(row);
+            else if (row.IsPlaced)
+                sorted.Add(row);
+        });
+        var comparer = Comparer<TableRow<T>>.Create(Compare);
+        await slicer.ForEachAsync(unplaced, row =>
+        {
+            (row.SortedBy, row.IsPlaced) = (_order?.By(row.Item), true);
+            var place = sorted.BinarySearch(row, comparer);
+            sorted.Insert(place < 0 ? ~place : place, row);
+        });
+        _sorted = sorted;
     }
 
-    private void ForgetMissing()
+    private void Forget(TableRow<T> row)
     {
-        foreach (var row in _byItem.Values.Where(r => r.Round != _round).ToList())
-        {
-            _byItem.Remove(row.Item);
-            if (_byKey.GetValueOrDefault(row.Key) == row)
-                _byKey.Remove(row.Key);
-        }
+        _byItem.Remove(row.Item);
+        if (_byKey.GetValueOrDefault(row.Key) == row)
+            _byKey.Remove(row.Key);
     }
 
     private int Compare(TableRow<T> a, TableRow<T> b) => Compare(a.SortedBy, b.SortedBy) switch

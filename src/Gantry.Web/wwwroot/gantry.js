@@ -98,3 +98,13 @@ addEventListener('pointerover', event => {
     const time = event.target.closest?.('time');
     if (time) time.title = new Date(time.dateTime).toLocaleString();
 });
+
+// The map marks a service wherever it runs. Not in C#, which would render every block again at each move of the pointer.
+for (const type of ['pointerover', 'focusin', 'focusout']) {
+    addEventListener(type, event => {
+        const services = type === 'focusout' ? [] : event.target.closest?.('.map-task')?.dataset.services.split(' ') ?? [];
+        for (const block of document.querySelectorAll('.map-task')) {
+            block.toggleAttribute('data-same', services.length === 1 && block.dataset.services.includes(services[0]));
+        }
+    });
+}

@@ -134,6 +134,7 @@ public sealed class PageActionTests
         await SaveAsync("second");
         await Cell("2").WaitForAsync();
         await Button("motd").ClickAsync();
+        await Heading("Versions of motd").And(Page.Locator(":focus")).WaitForAsync();
         await Button("Use again").ClickAsync();
         await Page.GetByText("restored from version 1").WaitForAsync();
 
@@ -218,6 +219,8 @@ public sealed class PageActionTests
         _problems.AddRange(await _browser.InspectAsync("store-certificate"));
         await Button("Save").ClickAsync();
         await Cell("valid").WaitForAsync();
+        await Button("Inspect bought").ClickAsync();
+        await Page.Locator(".output:focus").Filter(new() { HasText = "shop.example.com", HasNotText = "PRIVATE KEY" }).WaitForAsync();
         await Button("Remove bought").ClickAsync();
         await ConfirmAsync("Remove");
         await GoneAsync(Cell("valid"));
@@ -312,6 +315,17 @@ public sealed class PageActionTests
         await Page.GetByLabel("New password").FillAsync("another horse battery");
         await Button("Change password").ClickAsync();
         await Page.Locator(".mud-snackbar").GetByText("Wrong current password").WaitForAsync();
+
+        // Her session ends with her role. A viewer sees a volume, but not what is in it.
+        await _browser.OpenAsync("volumes");
+        var download = Page.GetByRole(AriaRole.Link, new() { Name = "Download" });
+        await download.WaitForAsync();
+        (await command.RunAsync(Ct, "user", "update", "dora", "--role", "viewer:shop")).Expect(0);
+        await LogInAsync("dora", Password);
+        await Page.Locator(".who").WaitForAsync();
+        await _browser.OpenAsync("volumes");
+        await Button("Inspect shop_data").WaitForAsync();
+        Assert.Equal(0, await download.CountAsync());
 
         // Her page ends with her.
         (await command.RunAsync(Ct, "user", "rm", "dora")).Expect(0);

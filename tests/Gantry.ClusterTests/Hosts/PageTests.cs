@@ -113,7 +113,7 @@ public sealed class PageTests
         await ReadBusyPagesAsync(browser);
         await browser.OpenAsync("map");
         await page.Locator(".map-task").Filter(new() { HasText = "shop_cache.1" }).HoverAsync();
-        await page.Locator(".map-task.same").Filter(new() { HasText = "shop_cache.2" }).WaitForAsync();
+        await page.Locator(".map-task[data-same]").Filter(new() { HasText = "shop_cache.2" }).WaitForAsync();
 
         // Found by name, and typed into.
         await page.Keyboard.PressAsync("Meta+k");

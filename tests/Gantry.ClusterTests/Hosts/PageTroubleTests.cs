@@ -41,6 +41,9 @@ public sealed class PageTroubleTests
         // Somebody types the machine's address and the port, and nothing else.
         var printed = await browser.VisitAsync(cluster.Server, Ct, address => $"http://{new Uri(address).Host}:4001");
         Assert.Equal(printed.Split('#')[0], page.Url);
+        await page.GetByLabel("One-time code").FillAsync("mistyped");
+        await page.GetByLabel("One-time code").ClearAsync();
+        await page.GetByRole(AriaRole.Heading, new() { Name = "Create the first user" }).WaitForAsync();
         await page.GetByLabel("One-time code").FillAsync(printed.Split('=')[1]);
         await browser.KeepPictureAsync("first-visit");
         await browser.CreateUserAsync();

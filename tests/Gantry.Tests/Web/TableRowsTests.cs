@@ -1,3 +1,6 @@
+using System.Text.Json;
+using Gantry.Model.Api;
+using Gantry.Web.Client;
 using Gantry.Web.Parts;
 
 namespace Gantry.Tests.Web;
@@ -9,9 +12,10 @@ public sealed class TableRowsTests
     private const int Rounds = 60;
 
     private readonly TableRows<Item> _rows = new(i => i.Id, i => i.State);
+    private readonly SlowBrowserTime _time = new();
 
     [Fact]
-    public void A_long_list_that_changes_is_always_shown_as_if_it_were_sorted_anew()
+    public async Task A_long_list_that_changes_is_always_shown_as_if_it_were_sorted_anew()
     {
         var random = new Random(1);
         List<Item> items = [.. Enumerable.Range(0, Items).Select(id => new Item(id, "new"))];
@@ -29,32 +33,92 @@ public sealed class TableRowsTests
             var order = round % 20 < 10 ? null : byState;
             Assert.Equal(
                 order is null ? items.OrderBy(i => i.Id) : items.OrderByDescending(i => i.State, StringComparer.Ordinal).ThenBy(i => i.Id),
-                Arrange(items, order, "").Select(r => r.Item));
-            Assert.Equal(items.Count(i => i.State == "a"), Arrange(items, order, "A").Count);
+                (await ArrangeAsync(items, order, "")).Select(r => r.Item));
+            Assert.Equal(items.Count(i => i.State == "a"), (await ArrangeAsync(items, order, "A")).Count);
         }
     }
 
     [Fact]
-    public void An_item_that_changes_keeps_its_row()
+    public async Task An_item_that_changes_keeps_its_row()
     {
-        var row = Assert.Single(Arrange([new Item(1, "starting")], null, ""));
+        var row = Assert.Single(await ArrangeAsync([new Item(1, "starting")], null, ""));
 
-        Assert.Same(row, Assert.Single(Arrange([new Item(1, "running")], null, "run")));
+        Assert.Same(row, Assert.Single(await ArrangeAsync([new Item(1, "running")], null, "run")));
         Assert.Equal("running", row.Item.State);
     }
 
     [Fact]
-    public void Thousands_of_rows_are_sorted_in_several_calls()
+    public async Task Thousands_of_rows_are_sorted_and_filtered_with_pauses_for_the_browser()
     {
         List<Item> items = [.. Enumerable.Range(0, Items).Select(id => new Item(id, "new"))];
-        var looked = 0;
+        List<int> pausesBefore = [];
+        var rows = new TableRows<Item>(i => i.Id, i => Noted(i).State);
 
-        Assert.Null(_rows.Arrange(items, new TableSortOrder<Item>(_ => ++looked, IsDescending: true), ""));
-        Assert.InRange(looked, 1, Items / 2);
+        await rows.ArrangeAsync(items, new TableSortOrder<Item>(i => Noted(i).Id, IsDescending: true), "new", new TimeSlicer(_time));
+
+        Assert.Equal(2 * Items, pausesBefore.Count);
+        Assert.All(pausesBefore.CountBy(pauses => pauses), slice => Assert.InRange(slice.Value, 1, 200));
+
+        Item Noted(Item item)
+        {
+            pausesBefore.Add(_time.Pauses);
+            return item;
+        }
     }
 
-    private List<TableRow<Item>> Arrange(List<Item> items, TableSortOrder<Item>? order, string query) =>
-        Enumerable.Range(0, 10).Select(_ => _rows.Arrange(items, order, query)).First(rows => rows is not null)!;
+    [Fact]
+    public async Task A_hidden_page_whose_pauses_take_a_second_makes_few()
+    {
+        _time.PauseLength = 1_000;
+
+        await ArrangeAsync([.. Enumerable.Range(0, Items).Select(id => new Item(id, "new"))], null, "new");
+
+        Assert.InRange(_time.Pauses, 1, 3);
+    }
+
+    [Fact]
+    public async Task A_short_list_is_there_at_once()
+    {
+        await ArrangeAsync([.. Enumerable.Range(0, 100).Select(id => new Item(id, "new"))], null, "new");
+
+        Assert.Equal(0, _time.Pauses);
+    }
+
+    [Fact]
+    public async Task A_long_list_of_the_server_is_read_with_pauses_too()
+    {
+        var list = new ListResponse<RegistryItem>([.. Enumerable.Range(0, Items).Select(i => new RegistryItem($"r{i}.example.com", "ana", DateTimeOffset.UnixEpoch))], "1.1");
+        var type = ApiJsonContext.Default.ListResponseRegistryItem;
+
+        var read = await new TimeSlicer(_time).DeserializeAsync(JsonSerializer.SerializeToUtf8Bytes(list, type), type, TestContext.Current.CancellationToken);
+
+        Assert.Equal(list.Items, read.Items);
+        Assert.InRange(_time.Pauses, 5, Items);
+    }
+
+    private Task<List<TableRow<Item>>> ArrangeAsync(List<Item> items, TableSortOrder<Item>? order, string query) => _rows.ArrangeAsync(items, order, query, new TimeSlicer(_time));
 
     private sealed record Item(int Id, string State);
+
+    /// <summary>20 ms have passed whenever it is asked, and every pause ends at once.</summary>
+    private sealed class SlowBrowserTime : TimeProvider
+    {
+        private long _milliseconds;
+
+        /// <summary>Milliseconds that the clock moves on in each pause.</summary>
+        public int PauseLength { get; set; }
+
+        public int Pauses { get; private set; }
+
+        public override long TimestampFrequency => 1_000;
+
+        public override long GetTimestamp() => _milliseconds += 20;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Pauses++;
+            _milliseconds += PauseLength;
+            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
+        }
+    }
 }
