@@ -12,6 +12,9 @@ public sealed class IdleMemoryTests(LocalEngine engine)
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("burst");
         await using var server = await ServerProcess.StartAsync(engine, ct);
+
+        // The API answers while the rest of the server is still starting, and what that takes is no part of the burst.
+        await server.UntilItsNodeIsReadyAsync(ct);
         var before = server.OwnMemory;
 
         await server.Api.DeployAsync(stack, "services: {one: {image: 'busybox:1.36', deploy: {replicas: 5000, placement: {constraints: [node.labels.nowhere == yes]}}}}", ct);
@@ -24,6 +27,6 @@ public sealed class IdleMemoryTests(LocalEngine engine)
         await UntilKeepsAsync(0.33);
 
         Task UntilKeepsAsync(double share) => Eventually.HoldsAsync(
-            _ => Task.FromResult(server.OwnMemory - before < taken * share), Eventually.Patience, () => Task.FromResult($"it keeps less than {share} of {taken:N0} bytes, and not {server.OwnMemory - before:N0}"), ct);
+            _ => Task.FromResult(server.OwnMemory - before < taken * share), Eventually.Patience, () => Task.FromResult($"it keeps less than {share} of {taken:N0} bytes beyond {before:N0}, and not {server.OwnMemory - before:N0}"), ct);
     }
 }

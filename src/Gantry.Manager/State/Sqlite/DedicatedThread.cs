@@ -3,10 +3,13 @@ namespace Gantry.Manager.State.Sqlite;
 /// <summary>A dedicated thread for calls that block on the disk, so that a slow disk does not exhaust the thread pool.</summary>
 internal sealed class DedicatedThread : IAsyncDisposable
 {
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(2);
+
     private readonly object _lock = new();
     private readonly Queue<Action> _work = [];
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private Action? _whenIdle;
     private bool _isClosed;
 
     public DedicatedThread(string name) => new Thread(Run) { Name = name, IsBackground = true }.Start();
@@ -29,6 +32,10 @@ internal sealed class DedicatedThread : IAsyncDisposable
         });
         return done.Task;
     }
+
+    /// <summary>For work on this thread: runs the action once, when no more has come for two seconds. Replaces the one given before.</summary>
+    /// <param name="action">Must not throw. Null: nothing is run.</param>
+    public void RunWhenIdle(Action? action) => _whenIdle = action;
 
     public async ValueTask DisposeAsync()
     {
@@ -68,7 +75,8 @@ internal sealed class DedicatedThread : IAsyncDisposable
             {
                 if (_isClosed)
                     return null;
-                Monitor.Wait(_lock);
+                if (!Monitor.Wait(_lock, _whenIdle is null ? Timeout.InfiniteTimeSpan : IdleAfter))
+                    return Interlocked.Exchange(ref _whenIdle, null);
             }
 
             return _work.Dequeue();

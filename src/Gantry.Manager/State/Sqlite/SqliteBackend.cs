@@ -24,9 +24,7 @@ internal sealed class SqliteBackend(string path) : IStateBackend
 
     public Task CommitAsync(WriteBatch batch) => _writing.RunAsync(() =>
     {
-        // Opened by the first commit: until then the loaded store may still be refused, and the file must remain unchanged.
-        _writer ??= StoreWriter.Open(File, _objects);
-        if (_writer.Commit(batch))
+        if (Writer().Commit(batch))
             _checkpoint = _background.RunAsync(() => Reader().Checkpoint());
         return true;
     });
@@ -39,8 +37,7 @@ internal sealed class SqliteBackend(string path) : IStateBackend
 
     public Task RemoveEventsAsync(long until, CancellationToken ct) => _writing.RunAsync(() =>
     {
-        _writer ??= StoreWriter.Open(File, _objects);
-        _writer.RemoveEvents(until);
+        Writer().RemoveEvents(until);
         return true;
     });
 
@@ -51,7 +48,11 @@ internal sealed class SqliteBackend(string path) : IStateBackend
         await _background.DisposeAsync();
 
         // Closed last, so that closing it writes the log into the file.
-        await _writing.RunAsync(() => Close(_writer));
+        await _writing.RunAsync(() =>
+        {
+            _writing.RunWhenIdle(null);
+            return Close(_writer);
+        });
         await _writing.DisposeAsync();
         _file?.Dispose();
     }
@@ -59,6 +60,14 @@ internal sealed class SqliteBackend(string path) : IStateBackend
     private DatabaseFile File => _file ?? throw new InvalidOperationException("The store has not been loaded yet: call LoadAsync first.");
 
     private SqliteBackgroundConnection Reader() => _reader ??= new SqliteBackgroundConnection(File);
+
+    // Opened by the first write: until then the loaded store may still be refused, and the file must remain unchanged.
+    private StoreWriter Writer()
+    {
+        _writer ??= StoreWriter.Open(File, _objects);
+        _writing.RunWhenIdle(_writer.ReleaseCache);
+        return _writer;
+    }
 
     private StoredState Load()
     {

@@ -73,6 +73,19 @@ internal sealed class StoreWriter : IDisposable
 
     public void RemoveEvents(long until) => InTransaction(() => _database.Execute($"DELETE FROM events WHERE revision <= {until}"));
 
+    /// <summary>Frees the cached pages, up to 32 MiB, which SQLite would keep until the connection is closed.</summary>
+    public void ReleaseCache()
+    {
+        try
+        {
+            _database.Execute("PRAGMA shrink_memory");
+        }
+        catch (SqliteException)
+        {
+            // Only memory is at stake, and commits report a failing database.
+        }
+    }
+
     public void Dispose()
     {
         _moveOn.Dispose();
