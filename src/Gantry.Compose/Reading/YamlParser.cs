@@ -179,16 +179,12 @@ internal sealed class YamlParser
         }
 
         // A large map may be merged into many others: growing the list step by step would double the cost.
-        var most = merged.Sum(m => m.Entries.Count);
-        entries.EnsureCapacity(entries.Count + most);
-        keys.EnsureCapacity(keys.Count + most);
+        entries.EnsureCapacity(entries.Count + merged.Sum(m => m.Entries.Count));
+        keys.EnsureCapacity(keys.Count + merged.SkipLast(1).Sum(m => m.Entries.Count));
 
-        // The map's own members take precedence, then those of the first merged map.
-        foreach (var entry in merged.SelectMany(m => m.Entries))
-        {
-            if (keys.TryAdd(entry.Key, entry.KeyPosition))
-                entries.Add(entry);
-        }
+        // The map's own members take precedence, then those of the first merged map. Nothing looks up the keys of the last one.
+        foreach (var (index, map) in merged.Index())
+            entries.AddRange(index == merged.Count - 1 ? map.Entries.Where(e => !keys.ContainsKey(e.Key)) : map.Entries.Where(e => keys.TryAdd(e.Key, e.KeyPosition)));
 
         return new YamlNode.Mapping(at, entries);
     }

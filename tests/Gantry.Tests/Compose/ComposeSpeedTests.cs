@@ -1,9 +1,11 @@
 using System.Globalization;
 using System.Text;
 using Gantry.Compose;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose;
 
+[Collection(MeasuredAlone.Name)]
 public sealed class ComposeSpeedTests(ITestOutputHelper output)
 {
 #if DEBUG

@@ -1,10 +1,12 @@
 using System.Text;
 using Gantry.Compose;
 using Gantry.Model.Stacks;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose;
 
 /// <summary>S21 to S24, S27 and S56 where other files than the compose file itself come in.</summary>
+[Collection(MeasuredAlone.Name)]
 public sealed class HostileFileTests
 {
     private const int MostMebibytes = 100;

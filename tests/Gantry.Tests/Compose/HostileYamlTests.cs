@@ -1,10 +1,12 @@
 using System.Text;
 using Gantry.Compose;
 using Gantry.Model.Stacks;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose;
 
 /// <summary>S21, S22 and S23: texts made to cost time or memory, or to reach what is not theirs.</summary>
+[Collection(MeasuredAlone.Name)]
 public sealed class HostileYamlTests
 {
     private const int MostMebibytes = 50;
@@ -44,7 +46,9 @@ public sealed class HostileYamlTests
     public void Refuses_a_bomb_quickly_and_in_little_memory(string name, string code)
     {
         var bundle = new Bundle([new BundleFile("f", Bomb(name))], [], new Dictionary<string, string> { ["BIG"] = new('x', 1024 * 1024) }, []);
-        ComposeReader.Read("s", ComposeText.Bundle("services: {web: {image: a}}"));
+
+        // The first reading pays for compiling its code, which the native binary does not.
+        ReadingCost.Of(bundle);
 
         var result = ReadingCost.Of(bundle).Within(Longest, MostMebibytes).Result;
 
