@@ -1,0 +1,26 @@
+using Gantry.ClusterTests.Testing;
+
+namespace Gantry.ClusterTests.Transcripts;
+
+/// <summary>Alone: twelve containers are checked each second, and each check has two seconds.</summary>
+[Collection(nameof(Alone))]
+public sealed class ReadmeTourTests(Stages stages) : IClassFixture<Stages>
+{
+    internal const string Tour = "tour";
+
+    private const string TourBegins = "<!-- tour -->\n";
+    private const string TourEnds = "<!-- /tour -->\n";
+
+    [Fact]
+    public async Task The_tour_in_the_readme_shows_what_a_terminal_shows()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var path = Path.Combine(Transcript.Folder(), "..", "..", "..", "..", "README.md");
+        var readme = await File.ReadAllTextAsync(path, ct);
+        var (begin, end) = (readme.IndexOf(TourBegins, StringComparison.Ordinal) + TourBegins.Length, readme.IndexOf(TourEnds, StringComparison.Ordinal));
+
+        var (story, terminal) = await Transcript.PlayAndCompareAsync(stages, Tour, ct);
+
+        await Transcript.CompareAsync(path, readme, readme[..begin] + story.AsMarkdown(terminal) + readme[end..], ct);
+    }
+}
