@@ -18,6 +18,9 @@ public sealed record Deployment(
     string CreatedBy,
     DateTimeOffset CreatedAt)
 {
+    /// <summary>How many <see cref="Tasks"/> are recorded.</summary>
+    public const int MostTasks = 500;
+
     public IReadOnlyList<ServiceDeploymentProgress> Services { get; init => field = value ?? []; } = [];
 
     /// <summary>All that is left to do waits for a user: <see cref="ServiceDeploymentProgress.NeedsUser"/>.</summary>

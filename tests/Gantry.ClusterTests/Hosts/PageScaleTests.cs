@@ -77,6 +77,14 @@ public sealed class PageScaleTests
         await page.Locator("select").WaitForAsync();
         await browser.OpenAsync("stacks/wide?tab=events");
         await page.GetByText("deployed revision 1 of stack wide").WaitForAsync();
+
+        // A finished deployment has recorded only its first tasks.
+        const string Huge = "services: {one: {image: 'busybox:1.36', deploy: {replicas: 600, placement: {constraints: [node.labels.nowhere == yes]}}}}";
+        var superseded = (await cluster.Server.Api.DeployAsync("huge", Huge, Ct)).DeploymentId;
+        await browser.OpenAsync($"deployments/{superseded}");
+        await page.GetByText("And 550 more.").WaitForAsync();
+        await cluster.Server.Api.DeployAsync("huge", Huge.Replace("600", "601", StringComparison.Ordinal), Ct);
+        await page.GetByText("And at least 450 more.").WaitForAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
     }
 }

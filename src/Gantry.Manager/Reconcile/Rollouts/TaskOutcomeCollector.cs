@@ -11,8 +11,6 @@ internal static class TaskOutcomeCollector
     /// <summary>With 4 KB of output each, and the outcomes, a record stays below half of the 1.5 MiB that etcd takes in one request.</summary>
     private const int MostFailures = 100;
 
-    private const int MostOutcomes = 500;
-
     /// <summary>Asked in each round: a slot is refilled after a failure, and the records of its earlier tasks are removed.</summary>
     public static IReadOnlyList<TaskFailure> FailuresOf(Snapshot state, IEnumerable<Service> services, Deployment deployment)
     {
@@ -44,7 +42,7 @@ internal static class TaskOutcomeCollector
             .Select(t => new TaskOutcome(
                 t.Id, t.Name, NodeOf(state, t), failed.Contains(t.Id) ? TaskState.Failed.Word() : t.StateWord,
                 t.InServiceSince - t.CreatedAt is { } took ? Math.Round(took.TotalSeconds, 1) : null));
-        return deployment with { Failures = failures, Tasks = [.. removed.Concat(present).Take(MostOutcomes)] };
+        return deployment with { Failures = failures, Tasks = [.. removed.Concat(present).Take(Deployment.MostTasks)] };
     }
 
     private static string? NodeOf(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id)?.Name : null;
