@@ -97,8 +97,7 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
     {
         using var leadership = new CancellationTokenSource();
         await api.StartAsync(ct);
-        using var trimmer = new IdleMemoryTrimmer(TimeProvider.System);
-        IReadOnlyList<BackgroundService> parts = [manager.Inbox, .. worker.Parts, trimmer];
+        IReadOnlyList<BackgroundService> parts = [manager.Inbox, .. worker.Parts];
         var duties = manager.Duties.Select(d => d.RunAsync(leadership.Token)).ToList();
         var kept = parts.Select(part => keeper.KeepAsync(part, leadership.Token)).ToList();
         LogReady(log, settings.Name, settings.SocketPath, settings.ApiListen);

@@ -36,8 +36,7 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
         var identity = new WorkerIdentity(credentials.Id, credentials.Name, settings.Advertise) { DetectAddress = settings.IsAdvertiseDetected ? AdvertiseAddressDetector.First : null };
         using var worker = new WorkerComponents(settings, identity, credentials.ClusterId, link, await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct), time, logs);
         using var renewal = new NodeCertificateRenewalLoop(link, time, logs.CreateLogger<NodeCertificateRenewalLoop>());
-        using var trimmer = new IdleMemoryTrimmer(time);
-        await RunPartsAsync([.. worker.Parts, renewal, trimmer], new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()), credentials, log, ct);
+        await RunPartsAsync([.. worker.Parts, renewal], new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()), credentials, log, ct);
         return ExitCode.Ok;
     }
 

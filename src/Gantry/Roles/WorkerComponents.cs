@@ -78,7 +78,7 @@ internal sealed class WorkerComponents : IDisposable
         var contact = new ManagerContactTracker(time);
         Session = new WorkerSession(
             link, Identity, _node, Tasks, Routes, mesh, Ingress, collection, vitals, answers, contact, time, logs.CreateLogger<WorkerSession>());
-        Parts = [memory, Tasks, Engine, dns, mesh, Routes, Ingress, host, usage, collection, imageWatch, new ManagerDisconnectMonitor(contact, Tasks, time), Session];
+        Parts = [memory, Tasks, Engine, dns, mesh, Routes, Ingress, host, usage, collection, imageWatch, new ManagerDisconnectMonitor(contact, Tasks, time), new IdleMemoryTrimmer(time), Session];
 
         async Task<EngineRegistryAuth?> LoginForAsync(string host, CancellationToken ct)
         {
