@@ -101,9 +101,9 @@ internal static class WatchableLists
     /// <param name="stack">Null: all.</param>
     /// <param name="isBrief">Without <see cref="Deployment.Tasks"/>.</param>
     public static WatchableList<Deployment> Deployments(string? stack, bool isBrief) => new(
-        state => (stack is null ? state.Deployments : state.DeploymentsOf(stack)).OrderByDescending(d => d.CreatedAt).ThenBy(d => d.Id).Select(d => isBrief ? d with { Tasks = [] } : d),
+        state => (stack is null ? state.Deployments : state.DeploymentsOf(stack)).OrderByDescending(d => d.CreatedAt).ThenBy(d => d.Id).Select(d => Listed(d, isBrief)),
         item => item.Id.ToString(),
-        (state, id) => state.Find(DeploymentId.Parse(id)) is { } found ? isBrief ? found with { Tasks = [] } : found : null,
+        (state, id) => state.Find(DeploymentId.Parse(id)) is { } found ? Listed(found, isBrief) : null,
         (_, change) => change is ObjectChange.Of<Deployment> { Latest: var deployment } && Is(deployment.Stack, stack) ? [deployment.Id.ToString()] : [],
         ApiJsonContext.Default.ListResponseDeployment,
         ApiJsonContext.Default.WatchEventDeployment)
@@ -260,6 +260,8 @@ internal static class WatchableLists
     private static bool IsJob(Service service, bool isScheduled) => service.Spec.Mode.IsJob && (!isScheduled || service.Spec.Cron is not null);
 
     private static bool Is(string value, string? wanted) => wanted is null || value == wanted;
+
+    private static Deployment Listed(Deployment deployment, bool isBrief) => isBrief ? deployment with { Tasks = [] } : deployment;
 
     private static string ImageId(ImageItem image) => image.Identity is null ? image.Reference : $"{image.Reference} {image.Identity}";
 
