@@ -30,7 +30,7 @@ public sealed class WebhookTests
 
         Assert.Equal(HttpStatusCode.Accepted, first.StatusCode);
         Assert.Equal(await DeploymentOf(first), await DeploymentOf(repeated));
-        Assert.Equal(New, rig.Store.Current.ServicesOf("shop").Single().FileSpec.Container.ImageDigest);
+        await rig.WhenAsync(state => state.ServicesOf("shop").Single().FileSpec.Container.ImageDigest == New);
         Assert.Equal("ci", rig.Store.Current.FindStack("shop")?.UpdatedBy);
 
         // Another delivery without a newer image changes nothing.
