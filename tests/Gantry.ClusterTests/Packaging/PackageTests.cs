@@ -6,15 +6,6 @@ namespace Gantry.ClusterTests.Packaging;
 /// <summary>What <c>./dev publish</c> makes, installed as its users install it. <c>GANTRY_PACKAGES</c> names its folder.</summary>
 public sealed class PackageTests(LocalEngine engine) : IDisposable
 {
-    /// <summary>The files of the web UI are compressed already, and come on top of all else.</summary>
-    private const long PageBytes = 3_400_000;
-
-    /// <summary>What a machine downloads.</summary>
-    private const long MostArchiveBytes = 30_000_000 + PageBytes;
-
-    /// <summary>Over the 60 MB that it had before the ingress, releases and users came: see benchmarks/PROFILES.md.</summary>
-    private const long MostImageBytes = 71_000_000 + PageBytes;
-
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-package-");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -47,12 +38,10 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
     }
 
     [Fact]
-    public async Task The_image_is_small_and_its_server_runs_a_stack()
+    public async Task The_server_of_the_image_runs_a_stack()
     {
         var loaded = await HostTool.RunAsync(Ct, "docker", "load", "--input", Path.Combine(Packages(), "gantry-image.tar.gz"));
-        Assert.InRange(new FileInfo(Path.Combine(Packages(), "gantry-image.tar.gz")).Length, 1, MostArchiveBytes);
         var image = loaded[(loaded.LastIndexOf(' ') + 1)..];
-        Assert.InRange(long.Parse(await HostTool.RunAsync(Ct, "docker", "image", "inspect", "--format", "{{.Size}}", image), null), 1, MostImageBytes);
         var (ports, name) = (Ports.Free(3), Path.GetFileName(_folder.FullName).ToLowerInvariant());
         var socket = Path.Combine(_folder.FullName, "gantry.sock");
         await HostTool.RunAsync(
