@@ -1,5 +1,6 @@
 using Gantry.Benchmarks;
 using Gantry.Benchmarks.Clusters;
+using Gantry.Benchmarks.Compose;
 using Gantry.Benchmarks.Schedule;
 using Gantry.Benchmarks.Servers;
 using Gantry.Benchmarks.State;
@@ -7,7 +8,9 @@ using Gantry.Benchmarks.State;
 // One after the other, in this order: each has the machine to itself.
 Benchmark[] all =
 [
+    PackageSize.Benchmark,
     CommandStart.Benchmark,
+    ComposeReading.Benchmark,
     PlacerBench.Benchmark,
     ScheduleBench.Benchmark,
     PlanBench.Benchmark,
@@ -20,6 +23,7 @@ Benchmark[] all =
     BaselineComparison.Benchmark,
     ReleaseSpeed.Benchmark,
     IdleMemory.Benchmark,
+    ServerUnderStrain.Benchmark,
     OpenPages.Benchmark,
     SessionScale.Benchmark,
     NodeLossSpeed.Benchmark,

@@ -120,15 +120,19 @@ internal sealed class BenchServer : IAsyncDisposable
             await Task.Delay(Pause, _time, either.Token);
     }
 
+    /// <summary>Sends SIGTERM and waits for the exit.</summary>
+    public async Task StopAsync()
+    {
+        if (_process.HasExited)
+            return;
+        using var terminate = Process.Start("kill", ["-TERM", $"{_process.Id}"]);
+        await _process.WaitForExitAsync();
+    }
+
     public async ValueTask DisposeAsync()
     {
         Http.Dispose();
-        if (!_process.HasExited)
-        {
-            using var terminate = Process.Start("kill", ["-TERM", $"{_process.Id}"]);
-            await _process.WaitForExitAsync();
-        }
-
+        await StopAsync();
         _process.Dispose();
         _folder.Delete(recursive: true);
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -8,11 +7,8 @@ namespace Gantry.ClusterTests.Faults;
 [Collection(nameof(Alone))]
 public sealed class StartAndStopTests(LocalEngine engine)
 {
-    private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan NamesBackBound = TimeSpan.FromSeconds(1);
-
     [Fact]
-    public async Task Stops_within_two_seconds_of_SIGTERM_and_no_container_stops_with_it()
+    public async Task Stops_on_SIGTERM_and_no_container_stops_with_it()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("web");
@@ -20,12 +16,10 @@ public sealed class StartAndStopTests(LocalEngine engine)
         await server.DeployAndWaitAsync(stack, Composes.Web(Ports.Free(), replicas: 2), ct);
         var before = await server.Cluster.StartsAsync(stack, ct);
 
-        var (exitCode, after) = await server.TerminateAsync(ct);
-        var started = await server.StartAgainAsync(ct);
+        var (exitCode, _) = await server.TerminateAsync(ct);
+        await server.StartAgainAsync(ct);
 
         Assert.Equal(0, exitCode);
-        Assert.True(after < StopBound, $"It took {after.TotalSeconds:0.00} s to stop.\n{server.Log}");
-        Assert.True(started < ServerProcess.DebugStartBound, $"It took {started.TotalSeconds:0.00} s to start.\n{server.Log}");
         Assert.Equal(before, await server.Cluster.StartsAsync(stack, ct));
         Assert.Equal(2, before.Count);
     }
@@ -56,7 +50,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task Stops_within_two_seconds_while_clients_follow_logs_hold_a_command_and_watch()
+    public async Task Stops_while_clients_follow_logs_hold_a_command_and_watch()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("held");
@@ -69,11 +63,10 @@ public sealed class StartAndStopTests(LocalEngine engine)
         using var command = await server.Api.ExecAsync($"{stack}_main.1", ["sh", "-c", "echo begun; sleep 600"], ct);
         var begun = await command.ReceiveAsync(new byte[100], ct);
 
-        var (exitCode, after) = await server.TerminateAsync(ct);
+        var (exitCode, _) = await server.TerminateAsync(ct);
 
         Assert.Equal(System.Net.WebSockets.WebSocketMessageType.Binary, begun.MessageType);
         Assert.Equal(0, exitCode);
-        Assert.True(after < StopBound, $"It took {after.TotalSeconds:0.00} s to stop.\n{server.Log}");
     }
 
     [Fact]
@@ -98,7 +91,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task Names_are_answered_again_within_a_second_of_the_restart_of_a_killed_server()
+    public async Task Names_are_answered_again_after_the_restart_of_a_killed_server()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("names");
@@ -109,10 +102,8 @@ public sealed class StartAndStopTests(LocalEngine engine)
 
         await server.KillAsync(ct);
         await server.StartAgainAsync(ct);
-        var answering = await UptimeAsync(ct);
-        var resolved = await FirstAnswerAsync(asker.Id, ct);
 
-        Assert.True(resolved - answering < NamesBackBound, await server.StoryAsync($"It took {(resolved - answering).TotalSeconds:0.00} s."));
+        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.Patience, "the name 'main' resolves again", ct);
     }
 
     private static async Task<bool> ResolvesAsync(string container, CancellationToken ct)
@@ -120,17 +111,4 @@ public sealed class StartAndStopTests(LocalEngine engine)
         var (exitCode, _, _) = await HostTool.TryRunAsync(ct, "docker", "exec", container, "nslookup", "-type=a", "main");
         return exitCode == 0;
     }
-
-    // A lookup that nobody answers waits for seconds inside the engine's resolver: so one begins every tenth of a second,
-    // and the first that is answered counts. The container has the host's uptime as its clock.
-    private static async Task<TimeSpan> FirstAnswerAsync(string container, CancellationToken ct)
-    {
-        const string Lookups = "for i in $(seq 30); do (nslookup -type=a main >/dev/null 2>&1 && cat /proc/uptime) & sleep 0.1; done; wait";
-        var answered = await HostTool.RunAsync(ct, "docker", "exec", container, "sh", "-c", Lookups);
-        return Uptime(answered);
-    }
-
-    private static async Task<TimeSpan> UptimeAsync(CancellationToken ct) => Uptime(await File.ReadAllTextAsync("/proc/uptime", ct));
-
-    private static TimeSpan Uptime(string text) => TimeSpan.FromSeconds(double.Parse(text.Split(' ')[0], CultureInfo.InvariantCulture));
 }

@@ -42,20 +42,6 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
         }
     }
 
-    /// <summary>The most that it has had resident, in bytes.</summary>
-    public long PeakMemory
-    {
-        get
-        {
-            Started.Refresh();
-            return Started.PeakWorkingSet64;
-        }
-    }
-
-    /// <summary>What it has resident now that is not a file's, in bytes.</summary>
-    public long OwnMemory =>
-        1024 * long.Parse(File.ReadLines($"/proc/{Started.Id}/status").Single(l => l.StartsWith("RssAnon:", StringComparison.Ordinal)).Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture);
-
     private Process Started => _process ?? throw new InvalidOperationException("It was never started.");
 
     /// <param name="environment">Instead of every <c>GANTRY_</c> variable that the tests were started with.</param>

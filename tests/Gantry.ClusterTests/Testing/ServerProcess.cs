@@ -13,12 +13,6 @@ namespace Gantry.ClusterTests.Testing;
 /// </summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
-    /// <summary>
-    /// A debug build compiles itself while it starts, on cores that it shares with other tests. The promise of one second
-    /// is held against the published binary, by <c>./dev bench</c>.
-    /// </summary>
-    public static readonly TimeSpan DebugStartBound = TimeSpan.FromSeconds(8);
-
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly ServerPlace _place;
@@ -65,12 +59,6 @@ internal sealed class ServerProcess : IAsyncDisposable
     public string Log => _process.Log;
 
     public bool HasExited => _process.HasExited;
-
-    /// <inheritdoc cref="GantryProcess.PeakMemory"/>
-    public long PeakMemory => _process.PeakMemory;
-
-    /// <inheritdoc cref="GantryProcess.OwnMemory"/>
-    public long OwnMemory => _process.OwnMemory;
 
     /// <param name="engineSocket">Another way to the engine than the usual one.</param>
     public static Task<ServerProcess> StartAsync(LocalEngine engine, CancellationToken ct, string? engineSocket = null) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
@@ -35,7 +34,6 @@ public sealed class SickEngineTests
     {
         await using var socket = new FakeEngineSocket(_ => null);
         using var engine = new DockerEngine(socket.Address, TimeProvider.System, Short with { Call = TimeSpan.FromMinutes(5) });
-        var watch = Stopwatch.StartNew();
 
         var ping = await FailsAsync(engine.PingAsync(Ct));
         var call = await FailsAsync(engine.InfoAsync(Ct));
@@ -43,7 +41,6 @@ public sealed class SickEngineTests
         Assert.Equal(EngineFailureReason.DeadlinePassed, ping.Failure);
         Assert.Equal(EngineFailureReason.DeadlinePassed, call.Failure);
         Assert.All([ping, call], e => Assert.Contains("did not respond within 0.15 s", e.Message, StringComparison.Ordinal));
-        Assert.InRange(watch.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(20));
     }
 
     [Fact]

@@ -4,15 +4,14 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Texts that were damaged at random: a stack or a list of problems, never an exception, never long.</summary>
+/// <summary>Texts that were damaged at random: a stack or a list of problems, never an exception, never much work.</summary>
 public sealed class ComposeFuzzTests
 {
-    private const int MostMebibytes = 100;
+    // Work is counted in allocated bytes, which are the same on every machine.
+    private const long MaxAllocatedBytes = 100 << 20;
 
     // ./dev test-fuzz sets it to 200,000.
     private static readonly int Count = int.Parse(Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000", CultureInfo.InvariantCulture);
-
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
 
     private static readonly string[] Pieces =
     [
@@ -50,7 +49,10 @@ public sealed class ComposeFuzzTests
 
     private static void Check(Bundle bundle)
     {
-        var result = ReadingCost.Of(bundle).Within(Longest, MostMebibytes).Result;
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var result = ComposeReader.Read("s", bundle);
+        ComposeProblemFormatter.Write(result.Problems(), bundle);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, MaxAllocatedBytes);
         ComposeFileReferences.Of(bundle.ComposeFiles, bundle.Variables);
         MergedComposeProject.Read("s", bundle, interpolates: false, out _)?.Write(ComposeOutputFormat.Yaml);
 

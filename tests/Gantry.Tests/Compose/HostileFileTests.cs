@@ -1,53 +1,19 @@
-using System.Text;
 using Gantry.Compose;
-using Gantry.Model.Stacks;
-using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose;
 
 /// <summary>S21 to S24, S27 and S56 where other files than the compose file itself come in.</summary>
-[Collection(MeasuredAlone.Name)]
 public sealed class HostileFileTests
 {
-    private const int MostMebibytes = 100;
-
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
-
-    private static readonly string Laughs = "x-0: &a0 [lol, lol, lol, lol, lol, lol, lol, lol, lol]\n"
-        + string.Concat(Enumerable.Range(1, 11).Select(i => $"x-{i}: &a{i} [{Repeat($"*a{i - 1}, ", 9)}]\n"))
-        + "services: {web: {image: a}}\n";
-
-    private static readonly string Large = "services:\n  web:\n    image: a\n    labels: {" + string.Concat(Enumerable.Range(0, 20_000).Select(i => $"l{i}: v, ")) + "}\n";
-
-    // Each line holds the one before it twice, up to a mebibyte.
-    private static readonly string Growing = Doubling(5_000);
-
-    // Each line is too long by itself.
-    private static readonly string TooLong = Doubling(10) + string.Concat(Enumerable.Range(0, 5_000).Select(i => $"B{i}=${{A10}}${{A10}}${{A10}}\n"));
-
-    public static TheoryData<string, string, string> Bombs => new()
-    {
-        { "include: [f]", Laughs, "yaml_too_large" },
-        { "include: [{path: [f, f, f]}]", Laughs, "yaml_too_large" },
-        { "services: {web: {extends: {file: f, service: web}}}", Laughs, "yaml_too_large" },
-        { "include: [" + Repeat("f, ", 3_000) + "]", Large, "yaml_too_large" },
-        { "services: {" + string.Concat(Enumerable.Range(0, 500).Select(i => $"s{i}: {{extends: {{file: f, service: web}}}}, ")) + "}", Large, "yaml_too_large" },
-        { "include: [f]", "include: [f, f, f]\n", "include_cycle" },
-        { "services: {web: {image: a, env_file: f}}", Growing, "interpolation_too_large" },
-        { "services: {web: {image: a, label_file: f}}", Growing, "interpolation_too_large" },
-        { "services: {web: {image: a, env_file: f}}", TooLong, "interpolation_too_large" },
-        { "include: [{path: c, env_file: f}]", Growing, "interpolation_too_large" },
-        { "include: [f]", "services: {web: {image: a, command: !!python/object:os.system ls}}", "yaml_tag" },
-        { "services: {web: {extends: {file: f, service: web}}}", "services: {web: {image: !System.Diagnostics.Process {}}}", "yaml_tag" },
-    };
+    public static TheoryData<int> Bombs => [.. Enumerable.Range(0, ComposeBombs.NamedFiles.Count)];
 
     [Theory]
     [MemberData(nameof(Bombs))]
-    public void A_bomb_in_a_file_that_is_named_is_refused_quickly_and_in_little_memory(string text, string file, string code)
+    public void A_bomb_in_a_file_that_is_named_is_refused(int index)
     {
-        var bundle = ComposeText.Bundle(text) with { Files = [new BundleFile("f", file), new BundleFile("c", "services: {web: {image: a}}")] };
+        var (text, file, code) = ComposeBombs.NamedFiles[index];
 
-        var result = ReadingCost.Of(bundle).Within(Longest, MostMebibytes).Result;
+        var result = ComposeReader.Read("s", ComposeBombs.CreateWithFile(text, file));
 
         Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(result).Problems, p => p.Code == code);
     }
@@ -184,9 +150,4 @@ public sealed class HostileFileTests
         Assert.Null(Assert.Single(result.Service().Ports).HostIp);
         Assert.Contains(result.Problems(), p => p is { Code: "open_port", Severity: ProblemSeverity.Warning });
     }
-
-    private static string Doubling(int lines) =>
-        "A0=" + new string('x', 1024) + "\n" + string.Concat(Enumerable.Range(1, lines).Select(i => $"A{i}=${{A{Math.Min(i - 1, 9)}}}${{A{Math.Min(i - 1, 9)}}}\n"));
-
-    private static string Repeat(string text, int count) => new StringBuilder(text.Length * count).Insert(0, text, count).ToString();
 }

@@ -9,8 +9,6 @@ public sealed class CorpusTests(ITestOutputHelper output)
     private const int LeastAccepted = 495;
     private const int LeastOfOracles = 431;
 
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
-
     [Fact]
     public void Every_file_is_read_or_refused_for_a_named_reason()
     {
@@ -84,10 +82,7 @@ public sealed class CorpusTests(ITestOutputHelper output)
     // None when the file is accepted.
     private static List<string> Reasons(CorpusFile file)
     {
-        var started = CpuClock.Now();
         var result = ComposeReader.Read("stack", file.Bundle);
-        var took = CpuClock.Now() - started;
-        Assert.True(took < Longest, $"{file.Path} took {took}.");
 
         if (result is not ComposeReadResult.ValidationFailure refused)
             return [];
