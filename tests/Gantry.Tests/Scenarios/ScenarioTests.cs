@@ -14,7 +14,7 @@ public sealed class ScenarioTests
     private const string Answer = "----";
 
     /// <summary>Names the file for the second process of a comparison.</summary>
-    private const string TraceFile = "GANTRY_SCENARIO_TRACE";
+    private const string TraceFile = "SCENARIO_SCENARIO_TRACE";
 
     public static IEnumerable<TheoryDataRow<string>> Files() =>
         Directory.EnumerateFiles(Folder(), "*.txt").Order(StringComparer.Ordinal).Select(f => new TheoryDataRow<string>(Path.GetFileNameWithoutExtension(f)));

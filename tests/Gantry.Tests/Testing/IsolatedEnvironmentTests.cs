@@ -1,0 +1,18 @@
+using System.Diagnostics;
+
+namespace Gantry.Tests.Testing;
+
+public sealed class IsolatedEnvironmentTests
+{
+    [Fact]
+    public async Task A_process_that_a_test_starts_sees_nothing_of_the_user()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        using var process = Process.Start(new ProcessStartInfo("env", ["-0"]) { RedirectStandardOutput = true })!;
+
+        var variables = (await process.StandardOutput.ReadToEndAsync(ct)).Split('\0');
+
+        Assert.DoesNotContain(variables.Select(v => v.Split('=')[0]), IsolatedEnvironment.IsUserSetting);
+        Assert.Contains(variables, v => v.StartsWith($"HOME={Path.GetTempPath()}gt-user-", StringComparison.Ordinal));
+    }
+}
