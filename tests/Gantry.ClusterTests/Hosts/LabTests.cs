@@ -12,7 +12,6 @@ namespace Gantry.ClusterTests.Hosts;
 public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLifetime
 {
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan SeenWithin = TimeSpan.FromSeconds(5);
 
     private LabMachine One => lab.Machines[0];
     private LabMachine Two => lab.Machines[1];
@@ -105,7 +104,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         var others = Enumerable.Range(0, 8).Select(_ => Process.Start("unshare", ["--mount", "sleep", "60"])).ToList();
         await Eventually.HoldsAsync(
             _ => Task.FromResult(others.All(o => HostProcesses.NamespaceOf("mnt", o.Id) != HostProcesses.NamespaceOf("mnt", Environment.ProcessId))),
-            SeenWithin, () => Task.FromResult("each has mounts of its own"), ct);
+            Eventually.Patience, () => Task.FromResult("each has mounts of its own"), ct);
 
         await One.KillEngineAsync(ct);
 
@@ -183,13 +182,23 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     [Theory]
-    [InlineData(50)]
-    [InlineData(150)]
-    [InlineData(450)]
-    public async Task A_lab_that_is_given_up_while_it_starts_leaves_nothing(int afterMilliseconds)
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_lab_that_is_given_up_while_it_starts_leaves_nothing(int namespaces)
     {
         var before = HostTraces.All();
-        using var givenUp = new CancellationTokenSource(TimeSpan.FromMilliseconds(afterMilliseconds), TimeProvider.System);
+        using var givenUp = new CancellationTokenSource();
+        using var watcher = new FileSystemWatcher("/run/netns", $"{HostNamespace.Prefix}*");
+        var created = 0;
+
+        // The switch comes first, then the machines; each machine has its engine to start after that.
+        watcher.Created += (_, _) =>
+        {
+            if (Interlocked.Increment(ref created) == namespaces)
+                givenUp.Cancel();
+        };
+        watcher.EnableRaisingEvents = true;
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Lab.StartAsync(machines: 2, givenUp.Token));
 
@@ -206,7 +215,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     private static async Task UntilReachesAsync(LabMachine from, LabMachine to, CancellationToken ct) => await Eventually.HoldsAsync(
-        _ => ReachesAsync(from, to), SeenWithin, () => Task.FromResult($"{from.Name} reaches {to.Name}"), ct);
+        _ => ReachesAsync(from, to), Eventually.Patience, () => Task.FromResult($"{from.Name} reaches {to.Name}"), ct);
 
     private static async Task<bool> ReachesAsync(LabMachine from, LabMachine to)
     {
