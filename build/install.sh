@@ -77,11 +77,12 @@ install() {
 install_s3_server() {
   [[ "$(rclone serve --help 2>/dev/null)" != *" s3 "* ]] || return 0
   if ! command -v micromamba >/dev/null; then
-    say "no S3 server for tests: install rclone 1.65 or newer by hand"
+    say "the test of backups to S3 is skipped: it needs rclone 1.65 or newer, or micromamba to install it"
     return 0
   fi
   say "installing rclone"
-  micromamba create -y -q -p /opt/rclone -c conda-forge rclone=1.73.3 >/dev/null || die "micromamba could not install rclone."
+  micromamba create -y -q -p /opt/rclone -c conda-forge rclone=1.73.3 >/dev/null ||
+    { say "the test of backups to S3 is skipped: micromamba could not install rclone"; return 0; }
   ln -sf /opt/rclone/bin/rclone /usr/local/bin/rclone
 }
 

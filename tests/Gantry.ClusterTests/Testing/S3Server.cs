@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Testing;
 
@@ -32,8 +33,12 @@ internal sealed class S3Server : IDisposable
 
     public static async Task<S3Server> StartAsync(CancellationToken ct)
     {
+        var (_, help, _) = await HostTool.TryRunAsync(ct, "sh", "-c", "rclone serve --help");
+        Assert.SkipUnless(
+            help.Contains(" s3 ", StringComparison.Ordinal),
+            "No S3 server: install rclone 1.65 or newer, or install micromamba and run ./dev install test.");
         var server = new S3Server();
-        await Eventually.HoldsAsync(server.ListensAsync, Eventually.Patience, () => Task.FromResult("rclone serves S3; Debian's is too old for that, see build/install.sh"), ct);
+        await Eventually.HoldsAsync(server.ListensAsync, Eventually.Patience, () => Task.FromResult("rclone serves S3"), ct);
         return server;
     }
 
