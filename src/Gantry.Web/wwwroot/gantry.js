@@ -15,6 +15,11 @@
     };
 }
 
+// boot.js loads the page again when a file is missing. It cannot do so when it is that file itself.
+addEventListener('error', event => {
+    if (event.target.src?.endsWith('/boot.js')) setTimeout(() => location.reload(), 300);
+}, { capture: true });
+
 const systemTheme = matchMedia('(prefers-color-scheme: dark)');
 const isDark = () => gantry.appearance() === 'system' ? systemTheme.matches : gantry.appearance() === 'dark';
 
@@ -33,6 +38,19 @@ globalThis.gantry = {
     minutesAheadOfUtc: () => -new Date().getTimezoneOffset(),
     isAtEnd: element => element.scrollHeight - element.scrollTop - element.clientHeight < 60,
     scrollToEnd: element => requestAnimationFrame(() => element.scrollTop = element.scrollHeight),
+
+    /** Imports a module, with retries. Each has another address, because browsers remember that a module has failed. */
+    async importModule(uri) {
+        for (let tries = 1; ; tries++) {
+            try {
+                await import(tries === 1 ? uri : `${uri}?retry=${Date.now()}`);
+                return;
+            } catch (failure) {
+                if (tries === 5) throw failure;
+                await new Promise(done => setTimeout(done, 300));
+            }
+        }
+    },
 
     save(name, text) {
         const link = document.createElement('a');

@@ -27,6 +27,9 @@ internal sealed partial class LabSwitch : IAsyncDisposable
         var network = await HostNamespace.CreateAsync(ct);
         try
         {
+            // Browsers run here. A link-local IPv6 address becomes valid a second or two after its interface, and Chromium
+            // then aborts all requests with ERR_NETWORK_CHANGED. A fast machine is loading the page by that time.
+            await network.RunAsync(ct, "sysctl", "-qew", "net.ipv6.conf.default.addr_gen_mode=1");
             await IpAsync(network, ct, "link", "add", Bridge, "type", "bridge");
             await IpAsync(network, ct, "address", "add", $"{Gateway}/24", "dev", Bridge);
             await IpAsync(network, ct, "link", "set", Bridge, "up");

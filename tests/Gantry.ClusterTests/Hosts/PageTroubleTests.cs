@@ -143,6 +143,32 @@ public sealed class PageTroubleTests
     }
 
     [Fact]
+    public async Task A_page_whose_files_fail_to_load_at_first_tries_again()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
+        await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);
+        var page = browser.Page;
+        string[] files = ["**/boot.js", "**/dotnet.runtime*.js", "**/XtermBlazor.min.js"];
+        var aborted = 0;
+        foreach (var file in files)
+            await page.RouteAsync(file, AbortAsync, new() { Times = 1 });
+
+        await browser.VisitAsync(cluster.Server, Ct);
+        await browser.CreateUserAsync();
+        await cluster.Server.DeployAndWaitAsync("shop", Composes.Sleeper(replicas: 1), Ct);
+        await browser.OpenAsync("tasks/shop_main.1?tab=terminal");
+
+        await page.GetByText("Connected").WaitForAsync();
+        Assert.Equal(files.Length, aborted);
+
+        Task AbortAsync(IRoute route)
+        {
+            Interlocked.Increment(ref aborted);
+            return route.AbortAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_person_without_a_mouse_deploys_scales_uses_a_terminal_and_removes_a_stack()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);

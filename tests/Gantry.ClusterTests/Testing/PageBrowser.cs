@@ -194,8 +194,17 @@ internal sealed class PageBrowser : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // Where a test fails, this says what the person saw.
-        await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, "last.png") });
+        try
+        {
+            // Where a test fails, this says what the person saw.
+            await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, "last.png") });
+        }
+        catch (Exception ex) when (ex is PlaywrightException or TimeoutException)
+        {
+            // A page that is loading has no picture. Throwing here would hide the test's own result.
+            TestContext.Current.SendDiagnosticMessage($"No last picture: {ex.Message}");
+        }
+
         await _browser.DisposeAsync();
         _playwright.Dispose();
         _folder.Delete(recursive: true);
