@@ -85,8 +85,8 @@ internal static class NodeStateChangeWriter
                 tx.Put(next with { Problem = HeldBack });
                 break;
             case { To: NodeState.Suspected }:
-                tx.Put(next with { Problem = "heartbeat missed: its tasks get no new traffic" });
-                tx.AddEvent(Event(EventType.NodeSuspected, $"Node {node.Name} missed its heartbeats: its tasks get no new traffic until it is reachable again."));
+                tx.Put(next with { Problem = "heartbeat missed: other replicas take the new traffic of its tasks" });
+                tx.AddEvent(Event(EventType.NodeSuspected, $"Node {node.Name} missed its heartbeats: other replicas take the new traffic of its tasks until it is reachable again."));
                 break;
             case { To: NodeState.Down }:
                 tx.Put(NodeLossTracker.Down(next, now));

@@ -1,7 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
-using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
@@ -70,25 +69,27 @@ internal sealed class NetworkServiceAddresses
 }
 
 /// <summary>
-/// The nodes whose task addresses are published in DNS, with their names. No answer is better than a dead address:
-/// clients retry a name without addresses, but hang on a dead address. Nodes whose engine is down are included: their
-/// worker withdraws the addresses of containers that ended.
+/// The nodes whose task addresses may be published, with what <see cref="ServingTaskSelector"/> reads of them. Nodes whose
+/// engine is down are included: their worker withdraws the addresses of containers that ended.
 /// </summary>
 /// <param name="Seen">The node records that this was built from.</param>
 /// <param name="Names">The same object as before if unchanged.</param>
-internal sealed record DnsPublishedNodes(object Seen, IReadOnlyDictionary<NodeId, string> Names)
+internal sealed record DnsPublishedNodes(object Seen, IReadOnlyDictionary<NodeId, PublishedNode> Names)
 {
     public static DnsPublishedNodes In(Snapshot state, DnsPublishedNodes? before)
     {
         var nodes = state.Tables.Nodes;
         if (before is not null && ReferenceEquals(before.Seen, nodes))
             return before;
-        var names = nodes.Values.Where(n => n is { HasUnseenTasks: false, State: not (NodeState.Suspected or NodeState.Down) }).ToDictionary(n => n.Id, n => n.Name);
+        var names = nodes.Values.Where(n => !n.HasUnseenTasks).ToDictionary(n => n.Id, n => new PublishedNode(n.Name, ServingTaskSelector.IsSilent(n)));
         return before is not null && names.Count == before.Names.Count && names.All(n => before.Names.GetValueOrDefault(n.Key) == n.Value)
             ? before with { Seen = nodes }
             : new DnsPublishedNodes(nodes, names);
     }
 }
+
+/// <summary>What the published addresses depend on in a node's record.</summary>
+internal sealed record PublishedNode(string Name, bool IsSilent);
 
 /// <summary>The addresses of one service's tasks in service, by network.</summary>
 internal sealed class ServiceTaskAddresses
@@ -96,11 +97,11 @@ internal sealed class ServiceTaskAddresses
     private static readonly IReadOnlyList<ReplicaAddress> None = [];
 
     private readonly object? _tasks;
-    private readonly IReadOnlyDictionary<NodeId, string> _heard;
+    private readonly IReadOnlyDictionary<NodeId, PublishedNode> _heard;
     private readonly int? _serving;
     private readonly Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> _networks;
 
-    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, string> heard, Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> networks)
+    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, PublishedNode> heard, Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> networks)
     {
         _tasks = tasks;
         _serving = serving;
@@ -110,18 +111,18 @@ internal sealed class ServiceTaskAddresses
 
     /// <param name="heard">Names of the nodes whose addresses are published.</param>
     /// <param name="before">Unchanged parts are reused from it.</param>
-    public static ServiceTaskAddresses Of(Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, string> heard, ServiceTaskAddresses? before)
+    public static ServiceTaskAddresses Of(Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, PublishedNode> heard, ServiceTaskAddresses? before)
     {
         var (tasks, serving) = (state.MarkOf(service), state.Find(service)?.ServingRevision);
         if (before is not null && ReferenceEquals(before._tasks, tasks) && before._serving == serving && ReferenceEquals(before._heard, heard))
             return before;
 
         var networks = new Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>>();
-        var servingTasks = ServiceTask.Serving(state.TasksOf(service), serving).ToList();
+        var servingTasks = ServingTaskSelector.Select(state, service, serving);
         foreach (var task in servingTasks)
         {
-            if (task.NodeId is { } node && heard.TryGetValue(node, out var name))
-                Add(networks, task, name);
+            if (task.NodeId is { } node && heard.TryGetValue(node, out var published))
+                Add(networks, task, published.Name);
         }
 
         if (state.Find(service)?.FileSpec.Container.Hostname is not null)
@@ -146,14 +147,15 @@ internal sealed class ServiceTaskAddresses
     }
 
     // As with the engine on one machine, also before they are ready: members of a cluster must find each other to become so.
-    private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, HashSet<TaskId> serving, IReadOnlyDictionary<NodeId, string> heard)
+    // Of several tasks with one hostname, those that serve come first, then those whose worker still reports.
+    private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, HashSet<TaskId> serving, IReadOnlyDictionary<NodeId, PublishedNode> heard)
     {
         var named =
             from task in state.TasksOf(service)
-            where task is { IsLive: true, State: TaskState.Running, NodeId: { } node } && heard.ContainsKey(node)
+            where task is { State: TaskState.Running, NodeId: { } node } && heard.ContainsKey(node) && ServingTaskSelector.IsWanted(state, task)
             group task by HostnameOf(state, task, heard) into same
             where Uri.CheckHostName(same.Key) == UriHostNameType.Dns
-            from task in same.Any(t => serving.Contains(t.Id)) ? same.Where(t => serving.Contains(t.Id)) : same
+            from task in same.GroupBy(t => (serving.Contains(t.Id), ServingTaskSelector.IsConfirmed(state, t))).MaxBy(rank => rank.Key) ?? same.AsEnumerable()
             from address in task.Observed.Addresses
             where !NetworkSubnetCalculator.IsIpv6(address.Address)
             select (address.Network, Replica: new ReplicaAddress(same.Key, address.Address));
@@ -161,9 +163,9 @@ internal sealed class ServiceTaskAddresses
             Add(networks, (network, AddressKind.Hostname), replica);
     }
 
-    private static string HostnameOf(Snapshot state, ServiceTask task, IReadOnlyDictionary<NodeId, string> nodes) =>
+    private static string HostnameOf(Snapshot state, ServiceTask task, IReadOnlyDictionary<NodeId, PublishedNode> nodes) =>
         task.NodeId is { } node && state.FindRevision(task.ServiceId, task.Revision)?.Container.Hostname is { } template
-            ? SwarmPlaceholderExpander.Fill(template, AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, node, nodes[node]))
+            ? SwarmPlaceholderExpander.Fill(template, AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, node, nodes[node].Name))
             : "";
 
     /// <summary>Ordered by slot, or by node for a global service.</summary>

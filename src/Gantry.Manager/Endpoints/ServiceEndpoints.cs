@@ -36,13 +36,17 @@ internal sealed class ServiceEndpoints
         var (tasks, serving) = (_state.MarkOf(service.Id), service.ServingRevision);
         if (before is not null && ReferenceEquals(before.Tasks, tasks) && before.Serving == serving && ReferenceEquals(before.Nodes, _nodes.Names))
             return before;
+
+        // A silent node still sends its own clients to its tasks.
+        var selected = ServingTaskSelector.Select(_state, service.Id, serving);
+        var sharedIds = selected.Select(t => t.Id).ToHashSet();
         List<ServiceEndpoint> all =
         [
-            .. from task in ServiceTask.Serving(_state.TasksOf(service.Id), serving)
+            .. from task in selected.UnionBy(ServiceTask.Serving(_state.TasksOf(service.Id), serving), t => t.Id)
                orderby task.Slot, task.CreatedAt, task.Id
                let endpoint = OfTask(service, task)
                where endpoint is not null
-               select endpoint with { Revision = task.Revision },
+               select endpoint with { Revision = task.Revision, IsShared = endpoint.IsShared && sharedIds.Contains(task.Id) },
         ];
 
         // A fixed address of a global service is the same on every node.
@@ -62,7 +66,7 @@ internal sealed class ServiceEndpoints
         var range = NodeSubnetCalculator.Of(_state.Settings.AddressPool, node.Index);
         var shared = task.Observed.Addresses.FirstOrDefault(a => range.Contains(IPAddress.Parse(a.Address)))
             ?? task.Observed.Addresses.FirstOrDefault(a => _state.FindNetwork(a.Network) is { Spec.HasOneSubnet: true });
-        return new ServiceEndpoint(id, (shared ?? task.Observed.Addresses[0]).Address, shared is not null && _nodes.Names.ContainsKey(id));
+        return new ServiceEndpoint(id, (shared ?? task.Observed.Addresses[0]).Address, shared is not null);
     }
 
     private sealed record CachedEndpoints(object? Tasks, int? Serving, object Nodes, IReadOnlyList<ServiceEndpoint> All);

@@ -132,7 +132,7 @@ public enum NodeState
     /// <summary>Without heartbeats for so long that its tasks are replaced elsewhere.</summary>
     Down,
 
-    /// <summary>Missed its last heartbeats: its tasks get no new traffic, but stay.</summary>
+    /// <summary>Missed its last heartbeats, or its worker was stopped. Its tasks stay, and get new traffic only if no other replica can take it.</summary>
     Suspected,
 
     /// <summary>Its worker supports no protocol version that this manager knows. Its tasks keep running.</summary>

@@ -69,7 +69,7 @@ public sealed record CaRotation(string From, DateTimeOffset BeganAt, string Acto
 
 /// <summary>The timeouts for detecting unreachable nodes, measured on the leader's monotonic clock.</summary>
 /// <param name="HeartbeatEvery">Interval between heartbeats; 100 ms to 1 min.</param>
-/// <param name="SuspectAfter">After this time without a heartbeat, a node's tasks get no new traffic; at least two heartbeats.</param>
+/// <param name="SuspectAfter">After this time without a heartbeat, other replicas take a node's new traffic; at least two heartbeats.</param>
 /// <param name="DownAfter">
 /// After this time without a heartbeat, a node's tasks are replaced elsewhere; more than
 /// <paramref name="SuspectAfter"/>, at most 1 day.

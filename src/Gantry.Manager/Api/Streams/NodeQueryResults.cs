@@ -67,7 +67,7 @@ internal static class NetworkConsistencyCheck
     public static IEnumerable<NetworkInconsistency> Of(Snapshot state, IReadOnlyList<NodeNetworkStatus> nodes)
     {
         var serving = state.Services.ToDictionary(
-            s => s.FullName, s => ServiceTask.Serving(state.TasksOf(s.Id), s.ServingRevision).SelectMany(t => t.Observed.Addresses).Where(a => !NetworkSubnetCalculator.IsIpv6(a.Address)).ToList());
+            s => s.FullName, s => ServingTaskSelector.Select(state, s.Id, s.ServingRevision).SelectMany(t => t.Observed.Addresses).Where(a => !NetworkSubnetCalculator.IsIpv6(a.Address)).ToList());
         return
             from node in nodes
             let running = ReachableFrom(state, node, nodes)

@@ -280,18 +280,88 @@ public sealed class EndpointsTests
     [Theory]
     [InlineData(NodeState.Suspected)]
     [InlineData(NodeState.Down)]
-    internal void A_node_that_falls_silent_takes_its_addresses_along_though_its_tasks_are_as_they_were(NodeState state)
+    internal void A_node_that_falls_silent_takes_its_addresses_along_if_another_replica_serves(NodeState state)
     {
         Replica(1, "10.128.0.2");
+        var other = AddReplicaOnOtherNode(2);
         var before = NetworkServiceAddresses.Of(_tx.State);
 
         _tx.Put(_node with { State = state });
         var silent = NetworkServiceAddresses.Of(_tx.State, before);
+        var backends = Assert.Single(RoutesOf(other)).Backends;
         _tx.Put(_node);
         var back = NetworkServiceAddresses.Of(_tx.State, silent);
 
-        Assert.Empty(silent.On(Front)[0].Replicas);
-        Assert.Equal(["10.128.0.2"], back.On(Front)[0].Replicas.Select(r => r.Address));
+        Assert.Equal(["10.128.64.2"], silent.On(Front)[0].Replicas.Select(r => r.Address));
+        Assert.Equal(["10.128.64.2"], backends.Select(b => b.Address));
+        Assert.Equal(["10.128.0.2", "10.128.64.2"], back.On(Front)[0].Replicas.Select(r => r.Address));
+    }
+
+    [Theory]
+    [InlineData(NodeState.Suspected, false)]
+    [InlineData(NodeState.Down, false)]
+    [InlineData(NodeState.Down, true)]
+    [InlineData(NodeState.EngineDown, true)]
+    [InlineData(NodeState.Ready, true)]
+    internal void The_last_replica_keeps_its_name_and_port_while_its_node_is_silent(NodeState state, bool isLost)
+    {
+        _tx.Put(Replica(1, "10.128.0.2") with { LostAt = isLost ? SampleObjects.Time : null });
+        var other = AddReplicaOnOtherNode(2, TaskHealth.Unhealthy);
+        _tx.Put(_samples.Task(_service, 1, state: TaskState.Pending));
+
+        _tx.Put(_node with { State = state });
+
+        Assert.Equal(["10.128.0.2"], Answers(Front).Replicas.Select(r => r.Address));
+        Assert.Equal([new("10.128.0.2", 80, IsRemote: true)], Assert.Single(RoutesOf(other)).Backends);
+    }
+
+    [Fact]
+    public void A_lost_replica_gets_no_traffic_once_its_replacement_starts()
+    {
+        _tx.Put(Replica(1, "10.128.0.2") with { LostAt = SampleObjects.Time });
+        _tx.Put(_node with { State = NodeState.Down });
+
+        var other = AddReplicaOnOtherNode(1, TaskHealth.Starting);
+
+        Assert.Empty(Answers(Front).Replicas);
+        Assert.Empty(Assert.Single(RoutesOf(other)).Backends);
+    }
+
+    [Fact]
+    public void The_last_replica_is_withdrawn_when_its_node_returns_without_knowing_what_runs()
+    {
+        Replica(1, "10.128.0.2");
+        _tx.Put(_node with { State = NodeState.Down });
+        var silent = NetworkServiceAddresses.Of(_tx.State);
+
+        _tx.Put(_node with { State = NodeState.EngineDown, HasUnseenTasks = true });
+
+        Assert.Single(silent.On(Front)[0].Replicas);
+        Assert.Empty(NetworkServiceAddresses.Of(_tx.State, silent).On(Front)[0].Replicas);
+    }
+
+    [Theory]
+    [InlineData("db-{{.Task.Slot}}", "db-1 10.128.0.2, db-2 10.128.64.2")]
+    [InlineData("db", "db 10.128.64.2")]
+    public void A_hostname_that_only_a_task_on_a_silent_node_has_stays(string hostname, string expected)
+    {
+        var container = _service.Container with { Hostname = hostname };
+        _tx.Put(_service with { FileSpec = _service.FileSpec with { Container = container } });
+        _tx.Put(SampleObjects.Revision(_service.Id, _service.Revision) with { Container = container });
+        Replica(1, "10.128.0.2");
+        AddReplicaOnOtherNode(2);
+
+        _tx.Put(_node with { State = NodeState.Suspected });
+
+        Assert.Equal(expected, string.Join(", ", (Answers(Front).Hostnames ?? []).Select(h => $"{h.Slot} {h.Address}")));
+    }
+
+    private Node AddReplicaOnOtherNode(int slot, TaskHealth health = TaskHealth.None)
+    {
+        var other = _samples.Node("n2") with { Index = 1 };
+        _tx.Put(other);
+        _tx.Put(Replica(slot, "10.128.64.2", health: health) with { NodeId = other.Id });
+        return other;
     }
 
     private List<string> Backends() => [.. Assert.Single(RoutesOf(_node)).Backends.Select(b => b.Address)];

@@ -1,0 +1,40 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.State;
+
+/// <summary>Selects the tasks of a service that clients on all nodes are sent to. Pure.</summary>
+internal static class ServingTaskSelector
+{
+    /// <summary>
+    /// Returns the tasks in service on nodes that send heartbeats. If there is none, returns those that were in service
+    /// when their node fell silent: often only the worker is away, and withdrawing the last replica helps no client.
+    /// </summary>
+    /// <param name="onlyRevision">The service's <see cref="Service.ServingRevision"/>.</param>
+    public static List<ServiceTask> Select(Snapshot state, ServiceId service, int? onlyRevision)
+    {
+        var tasks = state.TasksOf(service).Where(t => FindNode(state, t) is { HasUnseenTasks: false }).ToList();
+        var confirmed = ServiceTask.Serving(tasks.Where(t => IsConfirmed(state, t)), onlyRevision);
+        return confirmed.Count > 0
+            ? confirmed
+            : tasks.FindAll(t => IsWanted(state, t) && (t with { LostAt = null }).Serves(onlyRevision));
+    }
+
+    /// <summary>Whether the node has missed its heartbeats, so that the state of its tasks may be out of date.</summary>
+    public static bool IsSilent(Node node) => node.State is NodeState.Suspected or NodeState.Down;
+
+    /// <summary>Whether a worker still reports on the task.</summary>
+    public static bool IsConfirmed(Snapshot state, ServiceTask task) =>
+        !task.IsLost && FindNode(state, task) is { } node && !IsSilent(node);
+
+    /// <summary>
+    /// Whether the task should run. A lost one counts until its replacement starts, so that clients never write to both.
+    /// </summary>
+    public static bool IsWanted(Snapshot state, ServiceTask task) =>
+        task is { Desired: <= DesiredTaskState.Running, HasEnded: false }
+        && !(task.IsLost && state.TasksOf(task.ServiceId).Any(t => t.Slot == task.Slot && t is { IsLive: true, State: >= TaskState.Starting }));
+
+    private static Node? FindNode(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id) : null;
+}
