@@ -84,6 +84,10 @@ internal static class NodeStateChangeWriter
             case { IsHeldBack: true }:
                 tx.Put(next with { Problem = HeldBack });
                 break;
+            case { To: NodeState.Suspected, IsWorkerStopped: true }:
+                tx.Put(next with { Problem = "its worker was stopped; its containers keep running" });
+                tx.AddEvent(Event(EventType.NodeWorkerStopped, $"The worker of node {node.Name} was stopped. Its containers keep running; other replicas take their new traffic until it is back."));
+                break;
             case { To: NodeState.Suspected }:
                 tx.Put(next with { Problem = "heartbeat missed: other replicas take the new traffic of its tasks" });
                 tx.AddEvent(Event(EventType.NodeSuspected, $"Node {node.Name} missed its heartbeats: other replicas take the new traffic of its tasks until it is reachable again."));
@@ -107,7 +111,11 @@ internal static class NodeStateChangeWriter
 
 /// <summary>A node's new state.</summary>
 /// <param name="IsHeldBack">Most other nodes are silent too, so the node is not marked as suspected or down.</param>
-internal sealed record NodeStateChange(NodeId Node, NodeState To, bool IsHeldBack = false);
+internal sealed record NodeStateChange(NodeId Node, NodeState To, bool IsHeldBack = false)
+{
+    /// <summary>The node is silent because its worker stopped in order.</summary>
+    public bool IsWorkerStopped { get; init; }
+}
 
 /// <summary>Decides from missed heartbeats which nodes change state. Not thread-safe: used by a single loop.</summary>
 internal sealed class HeartbeatMonitor(NodeHeartbeatTracker pulse)
@@ -119,7 +127,9 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker pulse)
     {
         var liveness = state.Settings.Liveness;
         var plan = Plan(node => pulse.SilenceOf(node, liveness));
-        return IsOver(plan) ? Plan(AfterRestart) : plan;
+        if (IsOver(plan))
+            plan = Plan(AfterRestart);
+        return plan with { Turns = [.. plan.Turns.Select(t => t with { IsWorkerStopped = pulse.IsStopped(t.Node) })] };
 
         NodeLivenessDecision Plan(Func<NodeId, TimeSpan?> silence) => NodeLivenessDecision.For(state.Nodes, silence, pulse.SinceStart, liveness);
 

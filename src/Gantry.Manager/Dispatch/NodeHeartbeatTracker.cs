@@ -13,6 +13,7 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     private readonly ConcurrentDictionary<NodeId, long> _heard = new();
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _every = new();
     private readonly ConcurrentDictionary<NodeId, bool> _missed = new();
+    private readonly ConcurrentDictionary<NodeId, bool> _stopped = new();
     private long _startedAt = time.GetTimestamp();
     private TaskCompletionSource _returned = NewSignal();
 
@@ -33,6 +34,25 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     }
 
     /// <summary>
+    /// Records that the node's worker stops in order. The node counts as suspected at once, and its tasks are replaced
+    /// only after the grace period for restarts.
+    /// </summary>
+    public void RecordStop(NodeId node)
+    {
+        _stopped[node] = true;
+        Volatile.Read(ref _returned).TrySetResult();
+    }
+
+    /// <summary>Records a new session. Only this ends a stop: a report of the old process may arrive after its last heartbeat.</summary>
+    public void RecordStart(NodeId node)
+    {
+        _stopped.TryRemove(node, out _);
+        Beat(node);
+    }
+
+    public bool IsStopped(NodeId node) => _stopped.ContainsKey(node);
+
+    /// <summary>
     /// How long the node has been silent, measured against the current heartbeat interval. If the interval was
     /// shortened, the node only learns of it with its next heartbeat: the difference to its old interval is subtracted,
     /// so the result may be negative.
@@ -40,6 +60,8 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     /// <returns>Null when no heartbeat was received since the start.</returns>
     public TimeSpan? SilenceOf(NodeId node, HeartbeatSettings liveness)
     {
+        if (IsStopped(node) && SilenceOf(node) - (liveness.RestartGrace - liveness.SuspectAfter) is { } afterGrace)
+            return afterGrace > liveness.SuspectAfter ? afterGrace : liveness.SuspectAfter;
         var more = _every.GetValueOrDefault(node) - liveness.HeartbeatEvery;
         return SilenceOf(node) - (more > TimeSpan.Zero ? more : TimeSpan.Zero);
     }

@@ -53,7 +53,7 @@ internal sealed class WorkerSessions(
         if (_greeted.TryGetValue(hello.NodeId, out var speaker) && speaker.IsAnother(hello) && await IsThereAsync(hello.NodeId, ct))
             throw await RefuseCopyAsync(speaker, hello, ct);
 
-        pulse.Beat(hello.NodeId);
+        pulse.RecordStart(hello.NodeId);
         _greeted.AddOrUpdate(hello.NodeId, _ => new WorkerInstance(hello), (_, before) => before.IsAnother(hello) ? new WorkerInstance(hello) : before);
         var node = await registration.WelcomeAsync(hello, ct);
         var state = store.Current;
@@ -109,6 +109,8 @@ internal sealed class WorkerSessions(
         // A restarted manager does not know the session: after a new hello, the worker gets the full set.
         if (!_greeted.ContainsKey(node))
             throw new WorkerConnectionException("The worker has no session with this manager yet. It must send a 'hello' request first.");
+        if (heartbeat.IsStopping)
+            pulse.RecordStop(node);
         if (_lines.TryGetValue(node, out var line))
         {
             // Others may wait for just this node. It looks again for itself at each heartbeat, in case it missed one of theirs.

@@ -33,6 +33,7 @@ public static class EventType
     public const string NodeRulesRepaired = "node.rules_repaired";
     public const string NodeSuspected = "node.suspected";
     public const string NodeUpdated = "node.updated";
+    public const string NodeWorkerStopped = "node.worker_stopped";
     public const string CredentialCreated = "credential.created";
     public const string CredentialRevoked = "credential.revoked";
     public const string GroupRemoved = "group.removed";

@@ -1,5 +1,6 @@
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
 using Gantry.Output;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Session.Https;
@@ -20,6 +21,8 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
 
     private static readonly TimeSpan StopWithin = TimeSpan.FromMilliseconds(1500);
 
+    private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(2);
+
     public async Task<int> RunAsync(CancellationToken ct)
     {
         var time = TimeProvider.System;
@@ -37,7 +40,21 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
         using var worker = new WorkerComponents(settings, identity, credentials.ClusterId, link, await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct), time, logs);
         using var renewal = new NodeCertificateRenewalLoop(link, time, logs.CreateLogger<NodeCertificateRenewalLoop>());
         await RunPartsAsync([.. worker.Parts, renewal], new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()), credentials, log, ct);
+        await AnnounceStopAsync(link, credentials.Id, log);
         return ExitCode.Ok;
+    }
+
+    private static async Task AnnounceStopAsync(HttpsManagerClient link, NodeId node, ILogger log)
+    {
+        using var timeout = new CancellationTokenSource(AnnounceTimeout);
+        try
+        {
+            await link.AnnounceStopAsync(node, timeout.Token);
+        }
+        catch (Exception ex) when (ex is WorkerConnectionException or OperationCanceledException)
+        {
+            LogStopNotAnnounced(log, ex.Message);
+        }
     }
 
     private async Task RunPartsAsync(IReadOnlyList<BackgroundService> parts, ServerComponentSupervisor keeper, NodeCredentials credentials, ILogger log, CancellationToken ct)
@@ -57,6 +74,9 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
 
     [LoggerMessage(LogLevel.Information, "Node {Node} ({Id}) connected to {Managers}")]
     private static partial void LogReady(ILogger log, string node, NodeId id, string managers);
+
+    [LoggerMessage(LogLevel.Warning, "Could not tell the manager that this worker stops: {Reason}")]
+    private static partial void LogStopNotAnnounced(ILogger log, string reason);
 }
 
 /// <summary>Held by a worker as long as it runs, so that no second process works on its data folder.</summary>

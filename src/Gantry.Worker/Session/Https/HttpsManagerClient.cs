@@ -82,6 +82,15 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
 
     public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => Main.PostAsync(Path(report.NodeId, "reports"), report, within: null, ct);
 
+    /// <summary>Tells the manager that this worker stops. Call it after the session has ended.</summary>
+    /// <exception cref="WorkerConnectionException">The manager cannot be reached.</exception>
+    public async Task AnnounceStopAsync(NodeId node, CancellationToken ct)
+    {
+        // The session's own stream may have been cancelled in the middle of a line.
+        using var heartbeats = await HeartbeatStream.OpenAsync(Main, node, time, ct);
+        await heartbeats.BeatAsync(new Heartbeat(Term: 0, Version: 0) { IsStopping = true }, ct);
+    }
+
     public async Task<HeartbeatResponse> HeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
     {
         var pulse = await PulseAsync(node, ct);

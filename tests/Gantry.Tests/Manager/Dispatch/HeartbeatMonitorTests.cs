@@ -40,6 +40,31 @@ public sealed class HeartbeatMonitorTests
         Assert.All(store.Current.Nodes, n => Assert.Equal((NodeState.Ready, null, "two"), (n.State, n.Problem, n.Labels["written"])));
     }
 
+    [Theory]
+    [InlineData(0, NodeState.Suspected)]
+    [InlineData(19, NodeState.Suspected)]
+    [InlineData(20, NodeState.Down)]
+    internal async Task A_node_whose_worker_stops_in_order_is_suspected_at_once_and_down_after_the_restart_grace(int seconds, NodeState expected)
+    {
+        await using var store = await StateStore.OpenAsync(new PausedBackend(), IdGenerator.Seeded(1), _time, NullLogger<StateStore>.Instance, Ct);
+        var node = new SampleObjects().Node("n1");
+        await store.UpdateAsync(tx => tx.Put(node), Ct);
+        var heartbeats = new NodeHeartbeatTracker(_time);
+        var monitor = new HeartbeatMonitor(heartbeats);
+
+        heartbeats.RecordStop(node.Id);
+        heartbeats.Beat(node.Id);
+        await monitor.ApplyAsync(store, _time, Ct);
+        _time.Advance(TimeSpan.FromSeconds(seconds));
+        await monitor.ApplyAsync(store, _time, Ct);
+        var whileStopped = store.Current.Find(node.Id)?.State;
+        heartbeats.RecordStart(node.Id);
+        await monitor.ApplyAsync(store, _time, Ct);
+
+        Assert.Equal((expected, NodeState.Ready), (whileStopped, store.Current.Find(node.Id)?.State));
+        Assert.Contains(await store.ReadEventsAsync(new(default, 100), Ct), e => e.Event.Type == EventType.NodeWorkerStopped);
+    }
+
     /// <summary>Somebody else's change of the nodes is accepted, but not stored, when the transaction begins.</summary>
     private async Task RetriedAsync(HeartbeatMonitor monitor, StateStore store, PausedBackend backend, string label)
     {
