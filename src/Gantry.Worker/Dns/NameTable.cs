@@ -137,14 +137,14 @@ internal enum ExternalLookupPolicy
 }
 
 /// <summary>
-/// A service as seen from one network. Without replicas it stays in the table: its name then has no address, which is a
-/// different answer from a name that does not exist.
+/// A service as seen from one network. Without replicas it stays in the table: its name then has the virtual address or
+/// none, which is a different answer from a name that does not exist.
 /// </summary>
 /// <param name="Aliases">Further names of the service on this network.</param>
 internal sealed record DnsServiceEntry(
     string Stack, string Name, IReadOnlyList<string> Aliases, IReadOnlyList<DnsReplicaAddress> Replicas)
 {
-    /// <summary>What the service's names resolve to while it has replicas. Null: their addresses.</summary>
+    /// <summary>What the service's names resolve to, with or without replicas. Null: the addresses of the replicas.</summary>
     public IPAddress? VirtualAddress { get; init; }
 
     public IReadOnlyList<ContainerPort> Ports { get; init; } = [];
@@ -163,6 +163,9 @@ internal sealed record DnsReplicaAddress(string Slot, IPAddress Address);
 /// <param name="Slot">Null: the address stands for the whole service.</param>
 internal sealed record NameTarget(DnsServiceEntry Service, string? Slot, IPAddress Address)
 {
+    /// <summary>The virtual address of a service without a ready replica: connections to it are refused for now.</summary>
+    public bool IsUnserved { get; init; }
+
     /// <summary>A name that leads to this address alone.</summary>
     public string HostName => $"{(Slot is null ? "" : $"{Slot}.")}{Service.Name}.{Service.Stack}.{NetworkNameIndex.Domain}";
 }
@@ -188,7 +191,9 @@ internal sealed class NetworkNameIndex
         foreach (var service in network.Services)
         {
             var replicas = service.Replicas.Select(r => new NameTarget(service, r.Slot, r.Address)).ToList();
-            var targets = service.VirtualAddress is { } one && replicas.Count > 0 ? [new NameTarget(service, null, one)] : replicas;
+
+            // Also without replicas: programs such as nginx resolve a name once at their start, and exit if that fails.
+            var targets = service.VirtualAddress is { } one ? [new NameTarget(service, null, one) { IsUnserved = replicas.Count == 0 }] : replicas;
             Add(_full, $"{service.Stack}.{Domain}", []);
             foreach (var name in FullNamesOf(service))
                 AddForms(_full, name, targets, replicas);
@@ -247,12 +252,14 @@ internal sealed class NetworkNameIndex
         }
     }
 
-    // Two services with the same alias share it, as with the engine's own aliases: both answer.
+    // Two services with the same alias share it, as with the engine's own aliases: both answer, unless only one has a replica.
     private static void Add(Dictionary<string, List<NameTarget>> names, string name, IEnumerable<NameTarget> targets)
     {
         if (!names.TryGetValue(name, out var known))
             names.Add(name, known = []);
         known.AddRange(targets.ExceptBy(known.Select(t => t.Address), t => t.Address));
+        if (known.Exists(t => !t.IsUnserved))
+            known.RemoveAll(t => t.IsUnserved);
     }
 }
 
@@ -294,7 +301,7 @@ internal sealed class ClientVisibleNames
     /// </summary>
     public static ClientVisibleNames OfHost(IReadOnlyList<NetworkNameIndex> networks) => new(networks, [], stack: null, onlyFullNames: true);
 
-    /// <returns>Null if this client may not see the name; empty if the service has no replica in service.</returns>
+    /// <returns>Null if this client may not see the name; empty if the service has neither a virtual address nor a replica in service.</returns>
     /// <remarks>
     /// While a service of the client's own stack has no replica, its clients must not reach one of another stack that has the
     /// same name: it may be somebody else's database. Nor does another stack's alias take the full name of a service.
@@ -315,7 +322,7 @@ internal sealed class ClientVisibleNames
     /// <param name="targets">What <see cref="Find"/> gave: on a network with IPv6 the name may be that of another service.</param>
     /// <returns>The IPv6 addresses of the same services.</returns>
     public IReadOnlyList<NameTarget> FindIpv6(string name, IReadOnlyList<NameTarget> targets) =>
-        _ipv6?.Find(name) is { } found ? [.. found.Where(f => targets.Any(t => t.Service.Name == f.Service.Name && t.Service.Stack == f.Service.Stack))] : [];
+        _ipv6?.Find(name) is { } found ? [.. found.Where(f => targets.Any(t => t.Service.Name == f.Service.Name && t.Service.Stack == f.Service.Stack && t.IsUnserved == f.IsUnserved))] : [];
 
     private IReadOnlyList<NameTarget>? FindOnAny(string name, bool onlyFullNames)
     {
@@ -326,8 +333,14 @@ internal sealed class ClientVisibleNames
     }
 
     // Only the first network with an address answers: mixing networks would return the same replica twice.
+    // A virtual address without replicas gives way to an address at which something answers.
     private static IReadOnlyList<NameTarget>? FirstWithAddress(IReadOnlyList<NameTarget>? found, IReadOnlyList<NameTarget>? next) =>
-        found is null or { Count: 0 } ? next ?? found : found;
+        found switch
+        {
+            null or [] => next ?? found,
+            [{ IsUnserved: true }, ..] when next is [{ IsUnserved: false }, ..] => next,
+            _ => found,
+        };
 
     /// <returns>The full name of the replica or service at this address, or null if it is on none of this client's networks.</returns>
     public string? NameOf(IPAddress address) =>

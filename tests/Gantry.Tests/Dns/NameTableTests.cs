@@ -53,6 +53,23 @@ public sealed class NameTableTests
         Assert.Equal(addresses, Find(InShop, name));
 
     [Theory]
+    [InlineData("app", "10.1.0.98")]
+    [InlineData("app.shop.gantry.internal", "10.1.0.98")]
+    [InlineData("tasks.app", "")]
+    [InlineData("either", "10.1.0.99")]
+    public void A_service_without_a_ready_replica_resolves_to_its_virtual_address(string name, string addresses)
+    {
+        DnsServiceEntry[] services =
+        [
+            new("shop", "app", ["either"], []) { VirtualAddress = IPAddress.Parse("10.1.0.98") },
+            new("shop", "api", ["either"], [Replica("1", "10.1.0.4")]) { VirtualAddress = IPAddress.Parse("10.1.0.99") },
+        ];
+        var names = new NameTable([new DnsNetwork("shop_default", IPNetwork.Parse("10.1.0.0/25"), services)], []);
+
+        Assert.Equal(addresses, string.Join(',', names.ViewOf(InShop)!.Find(name)!.Select(t => t.Address)));
+    }
+
+    [Theory]
     [InlineData("cache")]
     [InlineData("blog_web")]
     [InlineData("web.blog.gantry.internal")]
@@ -154,7 +171,7 @@ public sealed class NameTableTests
     [InlineData("db", "tasks.db", "")]
     [InlineData("db", "pool", "10.1.0.2")]
     [InlineData("web", "web", "10.1.0.2")]
-    [InlineData("web", "db", "")]
+    [InlineData("web", "db", "10.255.0.1")]
     public void A_container_finds_itself_by_its_services_names_while_no_replica_is_ready(string service, string name, string expected)
     {
         var table = new NameTable(
