@@ -39,6 +39,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
 
     public TaskHealth Health { get; init; }
 
+    /// <summary>It is healthy by a check that its worker ran ahead of the engine's interval.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsHealthProvisional { get; init; }
+
     /// <summary>Output of the last failing health check, cut to 4 KB. Null when it never failed.</summary>
     public string? HealthOutput { get; init; }
 

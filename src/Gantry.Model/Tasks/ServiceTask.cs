@@ -165,7 +165,9 @@ public static class TaskStabilityCheck
         public DateTimeOffset? StableAt(TimeSpan after) => task switch
         {
             { IsInService: false } => null,
-            { Observed.Health: not TaskHealth.Healthy, InServiceSince: { } since } => since + after,
+
+            // A shallow check that is run right after the start also passes for a process that is about to crash.
+            { Observed: { Health: not TaskHealth.Healthy } or { IsHealthProvisional: true }, InServiceSince: { } since } => since + after,
             _ => DateTimeOffset.MinValue,
         };
     }

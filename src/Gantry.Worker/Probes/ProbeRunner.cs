@@ -57,6 +57,11 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
         {
             return ProbeResult.Unknown(away.Message);
         }
+        catch (EngineException ex) when (ex.IsConflict)
+        {
+            // The container is paused or has ended, and the event that says so is still on its way.
+            return ProbeResult.Unknown(ex.Message);
+        }
         catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or EngineException or UriFormatException)
         {
             return ProbeResult.Failed(failure.Message);

@@ -9,28 +9,30 @@ namespace Gantry.Worker.Probes;
 /// Runs the probes of one task's container, each in its own loop, as long as the container runs. Owned by the task's
 /// runner.
 /// </summary>
-/// <param name="isAdopted">The container was already running when this process started: the previous health applies
-/// until the probes have a result.</param>
-internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, bool isAdopted)
+/// <param name="known">The health so far. Null: the container was already running when this process started, and the
+/// previous health applies until the probes have a result.</param>
+internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, ProbeSummary? known)
 {
     // A container in the host's network has no address of its own: it listens on the host's.
     private const string OnHost = "127.0.0.1";
 
     private readonly Lock _lock = new();
+    private readonly bool _isAdopted = known is null;
     private TaskCompletionSource? _stopped;
     private Task _watch = Task.CompletedTask;
     private string? _address;
     private volatile bool _isPaused;
-    private volatile ProbeSummary? _result = isAdopted ? null : ProbeSummary.Starting;
+    private int _pauses;
+    private volatile ProbeSummary? _result = known;
 
     /// <summary>Null if there is no result yet; the previous process's last result still applies then.</summary>
     public ProbeSummary? Result => _result;
 
     /// <summary>Starts probing when the container runs, and stops when it ends or is about to be stopped. Idempotent.</summary>
     /// <param name="changed">Called when <see cref="Result"/> changes.</param>
-    public async Task FollowAsync(AssignedTask task, ObservedTaskContainer? container, Action changed, CancellationToken ct)
+    public async Task FollowAsync(IReadOnlyList<HealthProbe> probes, AssignedTask task, ObservedTaskContainer? container, Action changed, CancellationToken ct)
     {
-        if (container is not { Phase: ContainerPhase.Running } || task.Desired > DesiredTaskState.Running || task.Container.Probes.Count == 0)
+        if (container is not { Phase: ContainerPhase.Running } || task.Desired > DesiredTaskState.Running || probes.Count == 0)
         {
             await StopAsync();
             return;
@@ -38,10 +40,12 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, boo
 
         Volatile.Write(ref _address, AddressOf(task, container));
         _isPaused = container.IsPaused;
+        if (container.IsPaused)
+            Interlocked.Increment(ref _pauses);
         if (_stopped is not null)
             return;
         _stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _watch = WatchAsync(task.Container.Probes, container, changed, _stopped.Task, ct);
+        _watch = WatchAsync(probes, container, changed, _stopped.Task, ct);
     }
 
     /// <summary>Stops probing and waits for running probes.</summary>
@@ -55,7 +59,7 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, boo
     private async Task WatchAsync(
         IReadOnlyList<HealthProbe> probes, ObservedTaskContainer container, Action changed, Task stopped, CancellationToken ct)
     {
-        var tallies = probes.Select(_ => ProbeHistory.Initial).ToArray();
+        var tallies = probes.Select(_ => ProbeHistory.Initial with { Health = _result?.Health ?? TaskHealth.Starting }).ToArray();
         var age = Ageing(container);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var loops = Task.WhenAll(probes.Select((probe, index) => LoopAsync(probe, index, stop.Token)).ToList());
@@ -67,10 +71,11 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, boo
         {
             while (!token.IsCancellationRequested)
             {
+                var pauses = Volatile.Read(ref _pauses);
                 var answer = _isPaused ? null : await calls.RunAsync(probe, container, Volatile.Read(ref _address), token);
 
-                // A paused container is not sick: its health stays what it was.
-                if (answer is not null && !_isPaused && Record(index, answer))
+                // A paused container is not sick: its health stays what it was, also if the pause has ended meanwhile.
+                if (answer is not null && !_isPaused && pauses == Volatile.Read(ref _pauses) && Record(index, answer))
                     changed();
                 await Task.Delay(tallies[index].Pause(probe, age()), time, token);
             }
@@ -104,7 +109,7 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, boo
     private Func<TimeSpan> Ageing(ObservedTaskContainer container)
     {
         var begun = time.GetTimestamp();
-        var before = isAdopted && container.StartedAt is { } started && time.GetUtcNow() > started ? time.GetUtcNow() - started : TimeSpan.Zero;
+        var before = _isAdopted && container.StartedAt is { } started && time.GetUtcNow() > started ? time.GetUtcNow() - started : TimeSpan.Zero;
         return () => before + time.GetElapsedTime(begun);
     }
 
@@ -141,8 +146,13 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
 
     private static readonly TimeSpan DefaultInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>Interval while the container starts, so that it can serve as soon as it is ready.</summary>
-    private static readonly TimeSpan StartingInterval = TimeSpan.FromSeconds(1);
+    // While a container starts, the pause between probes grows from the first to the second, so that it serves soon
+    // after it is ready, and a long start costs little.
+    private static readonly TimeSpan MinStartingInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxStartingInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The container's age at the last failure that counted.</summary>
+    public TimeSpan? CountedAt { get; init; }
 
     /// <param name="age">How long the container's process had been running when the result came.</param>
     public ProbeHistory After(ProbeResult answer, HealthProbe probe, TimeSpan age)
@@ -155,24 +165,28 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
             return this with { LastFailure = answer.Output };
 
         var failures = FailuresInARow + 1;
-        return new ProbeHistory(failures >= Math.Max(1, probe.Retries) ? TaskHealth.Unhealthy : Health, failures, answer.Output);
+        return new ProbeHistory(failures >= Math.Max(1, probe.Retries) ? TaskHealth.Unhealthy : Health, failures, answer.Output) { CountedAt = age };
     }
 
     /// <summary>How long to wait before the next probe.</summary>
     public TimeSpan Pause(HealthProbe probe, TimeSpan age)
     {
         var interval = IntervalOf(probe);
-        if (!IsForgiven(probe, age))
+        if (Health != TaskHealth.Starting)
             return interval;
 
-        // Probe again at the end of the grace period, because failures count from then on.
-        var left = GraceOf(probe) - age;
-        var soon = interval < StartingInterval ? interval : StartingInterval;
-        return soon < left ? soon : left;
+        var soon = Math.Min(interval.Ticks, Math.Clamp(age.Ticks / 4, MinStartingInterval.Ticks, MaxStartingInterval.Ticks));
+
+        // Probe again when the next failure counts, so that early probes do not delay the verdict.
+        var left = GetNextCountedAge(probe) - age;
+        return TimeSpan.FromTicks(left > TimeSpan.Zero ? Math.Min(soon, left.Ticks) : soon);
     }
 
-    // Once the container was healthy, every failure counts, as with the engine's own health checks.
-    private bool IsForgiven(HealthProbe probe, TimeSpan age) => Health == TaskHealth.Starting && age < GraceOf(probe);
+    // Once the container was healthy, every failure counts, as with the engine's own health checks. Before that, one
+    // for each interval does.
+    private bool IsForgiven(HealthProbe probe, TimeSpan age) => Health == TaskHealth.Starting && age < GetNextCountedAge(probe);
+
+    private TimeSpan GetNextCountedAge(HealthProbe probe) => CountedAt + IntervalOf(probe) ?? GraceOf(probe);
 
     // The engine's health checks start after one interval; probing earlier must not count against a container.
     private static TimeSpan GraceOf(HealthProbe probe)

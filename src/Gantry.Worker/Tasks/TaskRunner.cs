@@ -20,7 +20,7 @@ internal sealed partial class TaskRunner(
     private readonly TaskPreparer _preparation = new(node, log);
     private readonly ConnectionDrainer _drain = new(node, time);
     private readonly LifecycleHookRunner _hooks = new(node, time);
-    private readonly TaskProbeMonitor _probes = new(node.Probes, time, isAdopted: container is { Phase: ContainerPhase.Running });
+    private readonly TaskHealthMonitor _probes = new(node.Probes, time, isAdopted: container is { Phase: ContainerPhase.Running });
     private readonly ClientAttachGate _client = new(time);
     private volatile AssignedTask _wanted = task;
     private volatile bool _isStale = container is not null and not { Phase: ContainerPhase.Created };
@@ -341,9 +341,7 @@ internal sealed partial class TaskRunner(
     }
 
     // Until then the health known before this process started still applies.
-    private bool AreProbesUnsure => HasProbes && _probes.Result is null;
-
-    private bool HasProbes => _wanted.Container.Probes.Count > 0;
+    private bool AreProbesUnsure => _probes.Result is null;
 
     private ObservedTaskStatus Seen(TaskRunnerStep.ReportState settle)
     {
@@ -354,10 +352,11 @@ internal sealed partial class TaskRunner(
         // A process that ends answers its checks no more: that is not a failure.
         if (_wanted.Desired >= DesiredTaskState.Shutdown)
             return view.Describe(seen);
-        var health = HasProbes ? _probes.Result ?? new ProbeSummary(seen.Health, seen.HealthOutput) : new ProbeSummary(view.Health, view.HealthOutput);
+        var health = _probes.Result ?? new ProbeSummary(seen.Health, seen.HealthOutput);
         return view.Describe(seen) with
         {
             Health = health.Health,
+            IsHealthProvisional = _probes.IsProvisional,
             HealthOutput = health.Output ?? seen.HealthOutput,
             IsPublished = node.Published.Contains(view.Addresses) ?? _wanted.Observed == TaskState.Running,
         };

@@ -161,7 +161,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
             command: [sleep, "3600"]
             stop_signal: SIGKILL
             healthcheck:
-              test: [CMD, "true"]
+              test: [CMD, "false"]
               interval: 1h
         """;
 

@@ -1,4 +1,5 @@
 using Gantry.Model.Networks;
+using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Worker.Docker.Wire;
 
@@ -8,9 +9,6 @@ namespace Gantry.Worker.Docker.Mapping;
 internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
 {
     private const int HealthOutputLimit = 4096;
-
-    /// <summary>The engine's own, for a check that names none.</summary>
-    private const int DefaultRetries = 3;
 
     /// <summary>Its processes are frozen: it answers nothing until it is resumed.</summary>
     public bool IsPaused { get; init; }
@@ -33,6 +31,9 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
 
     public string? HealthOutput { get; init; }
 
+    /// <inheritdoc cref="HealthCheckProbeMapper.ToProbe"/>
+    public HealthProbe? HealthCheck { get; init; }
+
     public IReadOnlyList<TaskAddress> Addresses { get; init; } = [];
 
     /// <summary>It shares the network of the machine or of another container, whose traffic is not its own.</summary>
@@ -51,7 +52,8 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
             Pid = state.Pid,
             StartedAt = Moment(state.StartedAt),
             FinishedAt = Moment(state.FinishedAt),
-            Health = HealthOf(state.Health, details.Config.Healthcheck?.Retries is > 0 and var retries ? retries : DefaultRetries),
+            Health = HealthOf(state.Health, details.Config.Healthcheck?.Retries is > 0 and var retries ? retries : HealthCheckProbeMapper.DefaultRetries),
+            HealthCheck = HealthCheckProbeMapper.ToProbe(details.Config),
             HealthOutput = lastFailure is { Length: > HealthOutputLimit } ? lastFailure[..HealthOutputLimit] : lastFailure,
             Addresses =
             [
@@ -87,8 +89,8 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
 
     private static ContainerPhase PhaseOf(ContainerState state) => state.Running ? ContainerPhase.Running : PhaseOf(state.Status);
 
-    // The engine also calls a container unhealthy when its checks end because it was told to stop (moby#36233). Only
-    // one that failed its check as often as it may is.
+    // The engine also calls a container unhealthy when its checks end because it was paused or told to stop (moby#36233).
+    // Only one that failed its check as often as it may is.
     private static TaskHealth HealthOf(ContainerHealth? health, int retries) => health?.Status switch
     {
         "starting" => TaskHealth.Starting,

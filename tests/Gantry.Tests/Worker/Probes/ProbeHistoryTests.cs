@@ -61,16 +61,26 @@ public sealed class ProbeHistoryTests
     }
 
     [Theory]
-    [InlineData(10, 0, 0, 1)]
+    [InlineData(10, 0, 0, 0.25)]
+    [InlineData(10, 0, 2, 0.5)]
     [InlineData(10, 0, 9.5, 0.5)]
-    [InlineData(10, 0, 10, 10)]
+    [InlineData(10, 0, 10, 1)]
     [InlineData(10, 60, 30, 1)]
     [InlineData(0.2, 60, 30, 0.2)]
-    public void While_it_starts_it_is_asked_each_second_and_at_the_end_of_its_grace(double interval, double startPeriod, double age, double pause)
+    public void While_it_starts_it_is_asked_at_least_each_second_and_at_the_end_of_its_grace(double interval, double startPeriod, double age, double pause)
     {
         var probe = new HealthProbe(HealthProbeType.Tcp, 80) { Interval = TimeSpan.FromSeconds(interval), StartPeriod = TimeSpan.FromSeconds(startPeriod) };
 
         Assert.Equal(TimeSpan.FromSeconds(pause), ProbeHistory.Initial.Pause(probe, TimeSpan.FromSeconds(age)));
+    }
+
+    [Fact]
+    public void While_it_starts_only_one_failure_in_each_interval_counts()
+    {
+        var slow = EverySecond with { Interval = TimeSpan.FromSeconds(10) };
+        var failures = Enumerable.Range(0, 31).Select(age => ((double)age, false)).ToArray();
+
+        Assert.Equal((TaskHealth.Starting, TaskHealth.Unhealthy), (After(slow, failures[..30]).Health, After(slow, failures).Health));
     }
 
     [Fact]

@@ -33,7 +33,7 @@ internal sealed class SimulatedContainer(
     public bool IsRunning => Status == "running";
 
     /// <summary>Only shown: what is planned happens all the same.</summary>
-    public bool IsPaused { get; set; }
+    public bool IsPaused { get; private set; }
 
     public int ExitCode { get; private set; }
 
@@ -94,6 +94,17 @@ internal sealed class SimulatedContainer(
             Plan(state.Time.GetUtcNow() + grace, () => Signal("9"));
         Rearm();
     }
+
+    public void Pause()
+    {
+        IsPaused = true;
+
+        // As at its end, the engine calls it unhealthy without a failed check. That lasts until the next check passes.
+        if (_health is not null)
+            _health = "unhealthy";
+    }
+
+    public void Unpause() => IsPaused = false;
 
     public void End(int exitCode, bool isOutOfMemory)
     {

@@ -107,7 +107,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
             var found = state.Container(call, container);
             if (!found.IsRunning || found.IsPaused)
                 throw SimulatedErrorFactory.Conflict(call, $"Container {found.Id} is {(found.IsPaused ? "already paused" : "not running")}");
-            found.IsPaused = true;
+            found.Pause();
             found.Publish("pause");
         }
     }
@@ -121,7 +121,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
             var found = state.Container(call, container);
             if (!found.IsPaused)
                 throw SimulatedErrorFactory.ServerError(call, $"Container {found.Id} is not paused");
-            found.IsPaused = false;
+            found.Unpause();
             found.Publish("unpause");
         }
     }

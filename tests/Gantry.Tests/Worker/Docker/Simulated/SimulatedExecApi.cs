@@ -20,6 +20,8 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
             var found = state.Container(call, container);
             if (!found.IsRunning)
                 throw SimulatedErrorFactory.Conflict(call, $"Container {found.Id} is not running");
+            if (found.IsPaused)
+                throw SimulatedErrorFactory.Conflict(call, $"Container {found.Id} is paused, unpause the container before exec");
             var id = state.NextId();
             _execs.Add(id, (found, body, ExitCode: null));
             return id;
