@@ -53,8 +53,9 @@ internal static class ExecCommand
 /// <summary>Options of <c>gantry exec</c>.</summary>
 internal sealed class ExecOptions
 {
-    private readonly Option<bool> _interactive = new("--interactive", "-i") { Description = "Pass standard input to the command" };
+    private readonly Option<bool> _interactive = new("--interactive", "-i") { Description = "Pass standard input to the command (default: if it is a file or pipe)" };
     private readonly Option<bool> _tty = new("--tty", "-t") { Description = "Allocate a terminal" };
+    private readonly Option<bool> _noTty = new("--no-tty", "-T") { Description = "Pass standard input without a terminal, as in docker compose exec" };
     private readonly Option<bool> _detach = new("--detach", "-d") { Description = "Run in the background; output and exit code are discarded" };
     private readonly Option<string?> _user = new("--user", "-u") { Description = "Run the command as this user: USER or USER:GROUP", HelpName = "USER" };
     private readonly Option<string?> _workdir = new("--workdir", "-w") { Description = "Working directory in the container", HelpName = "FOLDER" };
@@ -67,7 +68,7 @@ internal sealed class ExecOptions
 
     private readonly Option<string[]> _envFile = new("--env-file") { Description = "File with environment variables, one NAME=VALUE per line", HelpName = "FILE" };
 
-    public Command AddTo(Command command) => command.With(_interactive, _tty, _detach, _user, _workdir, _env, _envFile);
+    public Command AddTo(Command command) => command.With(_interactive, _tty, _noTty, _detach, _user, _workdir, _env, _envFile);
 
     /// <exception cref="CliException">Two options contradict each other, or a variable has no value.</exception>
     public async Task<ExecRequest> RequestAsync(CommandContext session, IReadOnlyList<string> words, CancellationToken ct)
@@ -79,7 +80,7 @@ internal sealed class ExecOptions
         return new ExecRequest(
             words,
             isTerminal,
-            session.Get(_interactive),
+            PassesInput(session),
             size?.Rows ?? 0,
             size?.Columns ?? 0,
             session.Get(_user),
@@ -88,8 +89,15 @@ internal sealed class ExecOptions
             isDetached);
     }
 
+    // Without this, `exec db psql < dump.sql` would restore nothing and exit with 0.
+    private bool PassesInput(CommandContext session) => session.IsGiven(_interactive)
+        ? session.Get(_interactive)
+        : !session.Get(_detach) && !session.Get(_tty) && (session.Get(_noTty) || !session.Environment.InIsTerminal);
+
     private void CheckInput(CommandContext session)
     {
+        if (session.Get(_tty) && session.Get(_noTty))
+            throw CliException.Usage("-t cannot be used with -T.", "Remove one of them.");
         if (!session.Get(_interactive))
             return;
         if (session.Get(_tty) && !session.Environment.InIsTerminal)

@@ -82,17 +82,30 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
 
     private async Task ReadInputAsync(ChannelWriter<Message> outgoing, CancellationToken ct)
     {
-        while (true)
+        for (var isFirst = true; ; isFirst = false)
         {
             var chunk = new byte[ChunkLength];
             chunk[0] = Stdin;
-            var count = await environment.In.ReadAsync(chunk.AsMemory(1), ct);
+            var count = await ReadChunkAsync(chunk.AsMemory(1), isFirst, ct);
             if (count == 0)
                 break;
             await outgoing.WriteAsync(new Message(chunk.AsMemory(0, count + 1), WebSocketMessageType.Binary), ct);
         }
 
         await outgoing.WriteAsync(Message.Of(new ExecControlMessage(StdinEnded: true)), ct);
+    }
+
+    private async Task<int> ReadChunkAsync(Memory<byte> chunk, bool isFirst, CancellationToken ct)
+    {
+        try
+        {
+            return await environment.In.ReadAsync(chunk, ct);
+        }
+        catch (IOException) when (isFirst)
+        {
+            // nohup leaves a standard input that cannot be read. The command gets an empty one.
+            return 0;
+        }
     }
 
     private async Task<int> ReceiveAsync(WebSocket socket, CancellationToken ct)

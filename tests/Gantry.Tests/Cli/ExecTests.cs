@@ -23,22 +23,26 @@ public sealed class ExecTests
             await ExecPeer.SendAsync(socket, new ExecControlMessage(ExitCode: 137), ct);
         }, ct));
 
-        var result = await new CliRun(server).RunAsync("exec", "-u", "root", "-e", "A=1", "shop_web.1", "ls", "-la", "--help");
+        var result = await new CliRun(server) { IsTerminal = true }.RunAsync("exec", "-u", "root", "-e", "A=1", "shop_web.1", "ls", "-la", "--help");
 
         Assert.Equal((137, "out\n", "err\n"), (result.ExitCode, result.Out, result.Error));
         Assert.Equal(["ls", "-la", "--help"], start!.Command);
         Assert.Equal(("root", false, false), (start.User, start.Tty, start.Stdin));
     }
 
-    [Fact]
-    public async Task Input_is_passed_on_to_its_end()
+    [Theory]
+    [InlineData("-i", true)]
+    [InlineData("-T", true)]
+    [InlineData("-T", false)]
+    [InlineData("--user=root", false)]
+    public async Task Input_is_passed_on_to_its_end_if_asked_for_or_redirected(string option, bool isTerminal)
     {
         await using var server = new ScriptedServer();
         server.On(Call, (request, stream, ct) => ExecPeer.ServeAsync(request, stream, async socket =>
         {
-            _ = await ControlAsync(socket, ct);
+            var hasInput = (await ControlAsync(socket, ct)).Start!.Stdin;
             var typed = "";
-            while (true)
+            while (hasInput)
             {
                 var (type, bytes) = await ReceiveAsync(socket, ct);
                 if (type == WebSocketMessageType.Text && JsonSerializer.Deserialize<ExecControlMessage>(bytes, ApiJsonContext.Default.ExecControlMessage)!.StdinEnded)
@@ -50,7 +54,7 @@ public sealed class ExecTests
             await ExecPeer.SendAsync(socket, new ExecControlMessage(ExitCode: 0), ct);
         }, ct));
 
-        var result = await new CliRun(server) { Input = "hello" }.RunAsync("exec", "-i", "shop_web.1", "cat");
+        var result = await new CliRun(server) { Input = "hello", IsTerminal = isTerminal }.RunAsync("exec", option, "shop_web.1", "cat");
 
         Assert.Equal((0, "HELLO"), (result.ExitCode, result.Out));
     }
