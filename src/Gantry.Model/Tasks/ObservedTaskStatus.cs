@@ -105,6 +105,13 @@ public static class TaskStatusMessages
         /// </summary>
         public bool FailedItsCheck => observed is { Health: TaskHealth.Unhealthy, State: TaskState.Running or TaskState.Shutdown };
 
+        /// <summary>
+        /// When it entered its state. <see cref="ObservedTaskStatus.At"/> is only the time of the last report, and a
+        /// restarted worker reports every task again.
+        /// </summary>
+        public DateTimeOffset StateSince =>
+            (observed.State == TaskState.Running ? observed.StartedAt : observed.FinishedAt) ?? observed.At;
+
         /// <summary>One or two sentences. For a task that was stopped as unhealthy, the failed check is named before the stop.</summary>
         public string Reason
         {

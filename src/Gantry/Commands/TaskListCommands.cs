@@ -235,7 +235,7 @@ internal static class TaskTableDefinition
         };
         // Marked as in the list of services: the compose file alone does not tell what runs.
         var overridden = task.Overrides.Count > 0 ? " (overridden)" : "";
-        return $"{state}{health} {AgeFormatter.Ago(cell.Now, task.LostAt ?? task.Observed.At)}{overridden}";
+        return $"{state}{health} {AgeFormatter.Ago(cell.Now, task.LostAt ?? task.Observed.StateSince)}{overridden}";
     }
 
     private static string ErrorOf(TaskItem task)
