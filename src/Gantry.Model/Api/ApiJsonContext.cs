@@ -61,6 +61,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(CancelJobRunsRequest))]
 [JsonSerializable(typeof(OneOffCommandRequest))]
 [JsonSerializable(typeof(ImageTagResolution))]
+[JsonSerializable(typeof(ImagePruneResponse))]
 [JsonSerializable(typeof(VolumeDiskUsageResponse))]
 [JsonSerializable(typeof(ClusterNetworkStatus))]
 [JsonSerializable(typeof(ListResponse<EventItem>))]

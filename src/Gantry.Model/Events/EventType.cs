@@ -54,6 +54,7 @@ public static class EventType
     public const string SecretRemoved = "secret.removed";
     public const string CronResumed = "cron.resumed";
     public const string CronSuspended = "cron.suspended";
+    public const string ImagePruned = "image.pruned";
     public const string IngressPaused = "ingress.paused";
     public const string IngressResumed = "ingress.resumed";
     public const string JobRequested = "job.requested";

@@ -54,6 +54,7 @@ namespace Gantry.Model.Wire;
 [JsonSerializable(typeof(CertificateRenewalRequest))]
 [JsonSerializable(typeof(TaskStatusReport))]
 [JsonSerializable(typeof(ResolvedImage))]
+[JsonSerializable(typeof(IReadOnlyList<Api.PrunedImage>))]
 [JsonSerializable(typeof(ImageInventory))]
 [JsonSerializable(typeof(StoredSecretVersion))]
 [JsonSerializable(typeof(SecretValue))]

@@ -16,6 +16,10 @@ public sealed record WorkerStreamRequest(string Id, WorkerStreamType Kind, TaskI
 
     public string? Image { get; init; }
 
+    /// <summary>Only lists the images that a prune would remove.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDryRun { get; init; }
+
     /// <summary>Full name of the volume to read or write.</summary>
     public string? Volume { get; init; }
 
@@ -62,6 +66,9 @@ public enum WorkerStreamType
     /// Receives an image, beginning with the client's <see cref="ImageOffer"/>, and ends with an <see cref="ImageTransferResult"/>.
     /// </summary>
     ReceiveImage,
+
+    /// <summary>Removes unused images, and sends a list of <see cref="Api.PrunedImage"/>.</summary>
+    PruneImages,
 
     /// <summary>Sends the content of <see cref="WorkerStreamRequest.Volume"/>, beginning with a <see cref="VolumeOperationResult"/>.</summary>
     SendVolume,

@@ -42,6 +42,13 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     }
 
     /// <inheritdoc cref="GetAsync"/>
+    public async Task<TAnswer> PostAsync<TAnswer>(string path, JsonTypeInfo<TAnswer> answerType)
+    {
+        using var answer = await SendAsync(new HttpRequestMessage(HttpMethod.Post, path), ResponseContentRead, CancellationToken.None);
+        return (await answer.Content.ReadFromJsonAsync(answerType))!;
+    }
+
+    /// <inheritdoc cref="GetAsync"/>
     public async Task SendAsync<TRequest>(HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type)
     {
         using var answer = await SendAsync(new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) }, ResponseContentRead, CancellationToken.None);

@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Worker.Docker.Wire;
 using Microsoft.Extensions.Hosting;
@@ -49,6 +50,25 @@ internal sealed partial class ImageGarbageCollector(
         }
     }
 
+    /// <summary>Removes now every image that a collection would remove a day later.</summary>
+    /// <returns>The images that were removed, or would be in a dry run.</returns>
+    public async Task<IReadOnlyList<PrunedImage>> PruneAsync(bool isDryRun, CancellationToken ct)
+    {
+        if (_keep is not { } keep)
+            return [];
+
+        var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
+        var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
+        List<PrunedImage> pruned = [];
+        foreach (var image in ImageGarbageCollectionPlan.For(pulled.All, images, containers, keep, isDiskFull: true, time.GetUtcNow()).ToRemove)
+        {
+            if (isDryRun || await RemoveAsync(image, ct))
+                pruned.Add(new PrunedImage(ImageGarbageCollectionPlan.Named(image.RepoTags) is [var tag, ..] ? tag : image.Id, image.Size));
+        }
+
+        return pruned;
+    }
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(Period, time);
@@ -67,13 +87,14 @@ internal sealed partial class ImageGarbageCollector(
 
     private bool IsDiskFull() => diskUsedShare(_engineFolder) > FullShare;
 
-    private async Task RemoveAsync(ImageSummary image, CancellationToken ct)
+    /// <returns>Whether it was removed.</returns>
+    private async Task<bool> RemoveAsync(ImageSummary image, CancellationToken ct)
     {
         // A deploy may have referred to it since the plan was made. If one does so during this call, its task pulls the
         // image again.
         var kept = (_keep ?? []).Select(ImageReferenceParser.Familiar).ToHashSet();
         if (ImageGarbageCollectionPlan.IsKept(image, kept))
-            return;
+            return false;
         try
         {
             // Without force, so that the engine refuses to remove an image that a container uses.
@@ -81,10 +102,12 @@ internal sealed partial class ImageGarbageCollector(
                 await engine.Images.RemoveAsync(name, force: false, ct);
             pulled.Forget(image.Id);
             LogRemoved(string.Join(", ", image.RepoTags.Concat(image.RepoDigests)), image.Id);
+            return true;
         }
         catch (EngineException refused) when (refused.Failure == EngineFailureReason.Refused)
         {
             LogStays(image.Id, refused.Message);
+            return false;
         }
     }
 

@@ -12,7 +12,7 @@ namespace Gantry.Worker.Session;
 
 /// <summary>Opens the streams that the manager requests, and owns each until it ends.</summary>
 internal sealed partial class ManagerStreamRequestHandler(
-    IManagerClient link, WorkerIdentity identity, TaskRunnerContext node, NodeTaskReconciler tasks, NodeNetworkStatusReader network, TaskUsageSampler usage, TimeProvider time, ILogger<ManagerStreamRequestHandler> log)
+    IManagerClient link, WorkerIdentity identity, TaskRunnerContext node, NodeTaskReconciler tasks, NodeNetworkStatusReader network, TaskUsageSampler usage, ImageGarbageCollector images, TimeProvider time, ILogger<ManagerStreamRequestHandler> log)
 {
     private const int LongestReason = 500;
 
@@ -40,7 +40,7 @@ internal sealed partial class ManagerStreamRequestHandler(
                 case WorkerStreamType.TryLogin:
                     await TryLoginAsync(request, stream, ct);
                     break;
-                case WorkerStreamType.ResolveImage or WorkerStreamType.VolumeUses or WorkerStreamType.NetworkStatus:
+                case WorkerStreamType.ResolveImage or WorkerStreamType.PruneImages or WorkerStreamType.VolumeUses or WorkerStreamType.NetworkStatus:
                     await stream.WriteAsync(await ReadAsync(request, ct), ct);
                     break;
                 case WorkerStreamType.SendImage or WorkerStreamType.SendVolume:
@@ -74,6 +74,7 @@ internal sealed partial class ManagerStreamRequestHandler(
     private async Task<byte[]> ReadAsync(WorkerStreamRequest request, CancellationToken ct) =>
         request.Kind == WorkerStreamType.VolumeUses ? JsonWithoutDefaults.WriteBytes(await _volumeUses.ReadAsync(request.IsMeasured, ct))
         : request.Kind == WorkerStreamType.NetworkStatus ? JsonWithoutDefaults.WriteBytes(await network.ReadAsync(ct))
+        : request.Kind == WorkerStreamType.PruneImages ? JsonWithoutDefaults.WriteBytes(await images.PruneAsync(request.IsDryRun, ct))
         : JsonWithoutDefaults.WriteBytes(await ResolveAsync(request, ct));
 
     private Task SendAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct) => request.Volume is { } volume

@@ -8,7 +8,7 @@ namespace Gantry.Commands;
 /// <summary><c>gantry image …</c></summary>
 internal static class ImageCommands
 {
-    public static Command Create(SharedArguments parts) => new Command("image", "Manage images").With(CreateLs(parts), CreatePush(parts));
+    public static Command Create(SharedArguments parts) => new Command("image", "Manage images").With(CreateLs(parts), CreatePush(parts), ImagePruneCommand.Create(parts));
 
     private static ListCommandDefinition<ImageItem> Listing() => new(
         new TableDefinition<ImageItem>(

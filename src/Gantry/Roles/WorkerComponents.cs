@@ -74,7 +74,7 @@ internal sealed class WorkerComponents : IDisposable
         var imageWatch = new NodeImageWatcher(_engine, time, logs.CreateLogger<NodeImageWatcher>());
         var vitals = new NodeStatusCollector(_node, Engine, imageWatch, () => host.NodeUsage, usage.Loads);
         Ingress = new IngressProcessSupervisor(settings.Ingress, new IngressRuntimeFolder($"{IngressFolders}/{Identity.Id}"), settings.DataDirectory, new IngressSecretResolver((kind, name, version, ct) => link.SecretForAsync(Identity.Id, kind, name, version, ct)), time, logs.CreateLogger<IngressProcessSupervisor>());
-        var answers = new ManagerStreamRequestHandler(link, Identity, _node, Tasks, new NodeNetworkStatusReader(Routes, ports, mesh, dns, Ingress, Tasks), usage, time, logs.CreateLogger<ManagerStreamRequestHandler>());
+        var answers = new ManagerStreamRequestHandler(link, Identity, _node, Tasks, new NodeNetworkStatusReader(Routes, ports, mesh, dns, Ingress, Tasks), usage, collection, time, logs.CreateLogger<ManagerStreamRequestHandler>());
         var contact = new ManagerContactTracker(time);
         Session = new WorkerSession(
             link, Identity, _node, Tasks, Routes, mesh, Ingress, collection, vitals, answers, contact, time, logs.CreateLogger<WorkerSession>());

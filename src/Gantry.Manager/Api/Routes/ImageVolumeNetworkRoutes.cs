@@ -14,6 +14,19 @@ internal static class ImageVolumeNetworkRoutes
     {
         var (volumes, networks) = (WatchableLists.Volumes(), WatchableLists.Networks());
         routes.List("/v1/images", "Returns all images that services use or that are on a node.", _ => WatchableLists.Images());
+        routes.Answer(
+            HttpMethods.Post,
+            "/v1/images/prune",
+            new RouteMetadata(AccessLevel.Operate, "Removes the images that Gantry put on the nodes and that no container or stored revision uses.")
+            {
+                Response = typeof(ImagePruneResponse),
+            },
+            async request =>
+            {
+                request.RefuseCondition("An image");
+                var pruned = await new ImagePruner(api).PruneAsync(request.Actor, request.IsDryRun, request.Aborted);
+                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(pruned, ApiJsonContext.Default.ImagePruneResponse));
+            });
 
         // A node asks the registry, which can be any address that it reaches: this is for those who may let nodes pull from it.
         routes.Read(

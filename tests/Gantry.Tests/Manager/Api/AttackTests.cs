@@ -34,6 +34,7 @@ public sealed class AttackTests
         "POST /v1/deployments/{deployment}/promote",
         "POST /v1/deployments/{deployment}/resume",
         "POST /v1/first-user-code",
+        "POST /v1/images/prune",
         "POST /v1/nodes/{node}/declare-lost",
         "POST /v1/rebalance",
         "POST /v1/services/{service}/ingress/resume",

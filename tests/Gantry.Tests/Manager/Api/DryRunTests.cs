@@ -64,6 +64,7 @@ public sealed partial class DryRunTests
         ["POST /v1/secrets/{name}/prune"] = """{"all":true}""",
         ["POST /v1/configs/{name}/rollback"] = "{}",
         ["POST /v1/configs/{name}/prune"] = "{}",
+        ["POST /v1/images/prune"] = "",
         ["POST /v1/data-key/rotate"] = "",
         ["POST /v1/unlock"] = """{"passphrase":"word"}""",
         ["POST /v1/join-tokens"] = """{"role":"worker","lifeSeconds":600,"uses":2}""",

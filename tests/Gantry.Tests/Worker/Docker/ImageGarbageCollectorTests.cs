@@ -35,6 +35,22 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
         Assert.Empty(_worker.Pulled.All);
     }
 
+    [Theory]
+    [InlineData(false, "sim:v0 sim:v2")]
+    [InlineData(true, "sim:v0 sim:v1 sim:v2")]
+    public async Task A_prune_removes_unused_images_at_once_but_none_that_is_kept_or_foreign(bool isDryRun, string left)
+    {
+        _worker.Engine.AddLocalImage("sim:v0");
+        await RunAndRemoveAsync("sim:v1");
+        await RunAndRemoveAsync("sim:v2");
+        _collection.Keep(["sim:v2"]);
+
+        var pruned = await _collection.PruneAsync(isDryRun, Ct);
+
+        Assert.Equal(["sim:v1"], pruned.Select(i => i.Name));
+        Assert.Equal(left.Split(' '), (await ImagesAsync()).Order(StringComparer.Ordinal));
+    }
+
     [Fact]
     public async Task Before_the_manager_has_said_what_to_keep_nothing_goes()
     {

@@ -51,7 +51,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _session = new WorkerSession(
             _link, identity, _worker.Node, _worker.Tasks, _routes, _mesh, _ingress, _images,
             new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => _busy, () => []),
-            new ManagerStreamRequestHandler(_link, identity, _worker.Node, _worker.Tasks, new NodeNetworkStatusReader(_routes, ports, _mesh, _dns, _ingress, _worker.Tasks), _usage, _worker.Time, NullLogger<ManagerStreamRequestHandler>.Instance),
+            new ManagerStreamRequestHandler(_link, identity, _worker.Node, _worker.Tasks, new NodeNetworkStatusReader(_routes, ports, _mesh, _dns, _ingress, _worker.Tasks), _usage, _images, _worker.Time, NullLogger<ManagerStreamRequestHandler>.Instance),
             new ManagerContactTracker(_worker.Time), _worker.Time, NullLogger<WorkerSession>.Instance);
     }
 
