@@ -39,6 +39,7 @@ test_packages=(
   procps=ps
   systemd=systemd-analyze # checks the unit file; booting it is not needed
   util-linux=nsenter
+  debootstrap             # the images of samples/shop
 )
 
 publish_packages=(
