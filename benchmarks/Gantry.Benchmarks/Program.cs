@@ -30,6 +30,7 @@ Benchmark[] all =
     ClusterDeploySpeed.Benchmark,
     RollingUpdateSpeed.Benchmark,
     UpdateLossBesideSwarm.Benchmark,
+    StatefulSpeed.Benchmark,
     ImageTransferSpeed.Benchmark,
     EndpointSpeed.Benchmark,
     PageSpeed.Benchmark,

@@ -1,0 +1,12 @@
+namespace Gantry.Benchmarks.Clusters;
+
+/// <summary>How long a database is away. Each figure is a class of its own, with a cluster of its own.</summary>
+internal static class StatefulSpeed
+{
+    public static Benchmark Benchmark { get; } = new("stateful", "outages of PostgreSQL", RunAsync);
+
+    private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct) =>
+    [
+        await DatabaseRestartSpeed.MeasureAsync(run, ct),
+    ];
+}
