@@ -109,6 +109,10 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
                 continue;
             }
 
+            // Workers repeat their last reports in every new session.
+            if (report.Observed.At == task.Observed.At && report.Observed.SaysTheSameAs(task.Observed))
+                continue;
+
             var next = Seen(task, report.Observed, now);
             tx.Put(next);
             Pin(tx, task, report.Observed);

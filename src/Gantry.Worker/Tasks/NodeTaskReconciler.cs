@@ -171,11 +171,24 @@ internal sealed partial class NodeTaskReconciler(
 
         foreach (var id in assignments.Gone)
             Forget(id);
+        var continued = assignments.IsFull ? assignments.Tasks.Where(t => _runners.ContainsKey(t.Id)).ToList() : [];
         foreach (var task in assignments.Tasks)
             SetDesired(task, containers, ct);
+        RepeatReports(continued);
         _hasFullSet |= assignments.IsFull;
         if (containers is not null)
             RemoveOrphans(containers, ct);
+    }
+
+    // Every session begins with a full set. A manager whose store was restored from a copy has lost reports that it had
+    // acknowledged. A runner that has not reported since this process started has to look at its container.
+    private void RepeatReports(IEnumerable<AssignedTask> tasks)
+    {
+        foreach (var task in tasks)
+        {
+            if (!node.Outbox.TryRepeat(task.Id) && !task.Observed.IsTerminal())
+                _runners[task.Id].Runner.MarkStale();
+        }
     }
 
     private void SetDesired(AssignedTask task, Dictionary<TaskId, ObservedTaskContainer>? containers, CancellationToken ct)
@@ -226,8 +239,8 @@ internal sealed partial class NodeTaskReconciler(
     {
         foreach (var (id, running) in _runners)
         {
-            if (running.Loop.IsCompleted && !_wanted.ContainsKey(id))
-                _runners.Remove(id);
+            if (running.Loop.IsCompleted && !_wanted.ContainsKey(id) && _runners.Remove(id))
+                node.Outbox.Forget(id);
         }
     }
 

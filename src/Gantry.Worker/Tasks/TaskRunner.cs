@@ -365,7 +365,7 @@ internal sealed partial class TaskRunner(
     // The manager already knows how a task ended that ended before this process started. This process knows only the
     // state, and must not overwrite the rest.
     private bool IsKnown(ObservedTaskStatus seen) =>
-        _isTold ? seen.SaysTheSameAs(_observed) : _observed.State.IsTerminal() && !seen.IsContainerGone;
+        _isTold ? seen.SaysTheSameAs(_observed) : _observed.State.IsTerminal() && _wanted.Observed.IsTerminal() && !seen.IsContainerGone;
 
     private void ReportProgress(string text)
     {

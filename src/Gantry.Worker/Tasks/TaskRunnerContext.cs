@@ -99,6 +99,7 @@ internal sealed class TaskStatusOutbox
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<TaskId, (ReportedTaskStatus Report, long Sequence)> _newest = [];
+    private readonly Dictionary<TaskId, ReportedTaskStatus> _last = [];
     private long _sequence;
     private TaskCompletionSource _waiting = NewSignal();
     private TaskCompletionSource _urgent = NewSignal();
@@ -109,10 +110,31 @@ internal sealed class TaskStatusOutbox
         lock (_lock)
         {
             _newest[report.Id] = (report, ++_sequence);
+            _last[report.Id] = report;
             _waiting.TrySetResult();
             if (isUrgent)
                 _urgent.TrySetResult();
         }
+    }
+
+    /// <summary>Queues the last report of the task again, also if the manager has stored it.</summary>
+    /// <returns>False if there has been none.</returns>
+    public bool TryRepeat(TaskId id)
+    {
+        lock (_lock)
+        {
+            if (!_last.TryGetValue(id, out var report))
+                return false;
+            Put(report, isUrgent: false);
+            return true;
+        }
+    }
+
+    /// <summary>Drops what <see cref="TryRepeat"/> keeps of a task that has left the node.</summary>
+    public void Forget(TaskId id)
+    {
+        lock (_lock)
+            _last.Remove(id);
     }
 
     /// <summary>Completes when there is a report to send.</summary>

@@ -45,6 +45,36 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await ContainsAsync(two);
     }
 
+    [Theory]
+    [InlineData(DesiredTaskState.Shutdown)]
+    [InlineData(DesiredTaskState.Remove)]
+    public async Task A_manager_with_an_older_store_learns_that_a_task_has_ended(DesiredTaskState desired)
+    {
+        var task = _worker.NewTask();
+        await StartAsync(Full(task));
+        await _worker.ReachesAsync(task, TaskState.Running);
+        await PostAsync(Full(task with { Desired = desired }));
+        await _worker.SaysAsync(task, o => o.State == TaskState.Shutdown && o.IsContainerGone == (desired == DesiredTaskState.Remove));
+        _worker.Node.Outbox.Acknowledge(_worker.Node.Outbox.Take().Mark);
+
+        await PostAsync(Full(task with { Observed = TaskState.Running }));
+
+        await _worker.ReachesAsync(task, TaskState.Shutdown);
+    }
+
+    [Fact]
+    public async Task A_manager_with_an_older_store_learns_that_a_task_is_running()
+    {
+        var task = _worker.NewTask();
+        await StartAsync(Full(task));
+        await _worker.ReachesAsync(task, TaskState.Running);
+        _worker.Node.Outbox.Acknowledge(_worker.Node.Outbox.Take().Mark);
+
+        await PostAsync(Full(task));
+
+        await _worker.ReachesAsync(task, TaskState.Running);
+    }
+
     [Fact]
     public async Task Secrets_of_a_task_that_ended_while_the_worker_was_away_are_removed()
     {
