@@ -19,8 +19,16 @@ public sealed record SecretItem(string Name, int Version, string? Stack, DateTim
     /// <summary>The older version whose value the newest one has again, after a rollback. Null otherwise.</summary>
     public int? RestoredVersion { get; init; }
 
+    /// <summary>In the response to a change: the services that are being restarted with this version. Empty otherwise.</summary>
+    public IReadOnlyList<SecretRestart> Restarts { get; init => field = value ?? []; } = [];
+
     public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
 }
+
+/// <summary>A service whose tasks are replaced to get a new version of a secret or config.</summary>
+/// <param name="Service">Full name of the service.</param>
+/// <param name="DeploymentId">The deployment to follow.</param>
+public sealed record SecretRestart(string Service, DeploymentId DeploymentId);
 
 /// <summary>One version of a secret or config that is still kept.</summary>
 /// <param name="IsCurrent">The newest version, which services get when they are deployed.</param>

@@ -54,6 +54,7 @@ internal static class SecretCommands
             var item = await session.Api.CallAsync(
                 ApiRequest.Put(session.ChangePath($"{word}s", session.Get(name)), new PutSecretRequest(value), ApiJsonContext.Default.PutSecretRequest), ApiJsonContext.Default.SecretItem, ct);
             session.Printer.Line($"{item.Name} {(session.IsDryRun ? "would be" : "is")} at version {item.Version}.{SecretHistoryCommands.UsersOf(item)}");
+            SecretHistoryCommands.NoteRestarts(session, item);
             SecretHistoryCommands.NoteNextDeploy(session, item);
             return ExitCode.Ok;
         });

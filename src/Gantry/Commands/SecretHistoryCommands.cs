@@ -19,6 +19,13 @@ internal static class SecretHistoryCommands
             session.Printer.Note($"The next deploy of stack {stack} replaces this value with the one from its files. To keep this value, also change it in these files.");
     }
 
+    /// <summary>The command does not wait for the restarts, so it says how to.</summary>
+    public static void NoteRestarts(CommandContext session, SecretItem item)
+    {
+        foreach (var restart in item.Restarts)
+            session.Printer.Line($"Restarting {restart.Service}. Follow it with: gantry deployment watch {restart.DeploymentId.Value.Shown}");
+    }
+
     public static string UsersOf(SecretItem item) => item.UsedBy.Count > 0 ? $" Services that use it: {string.Join(", ", item.UsedBy)}." : "";
 
     private static Command CreateVersions(SharedArguments parts, SecretKind kind)
@@ -51,6 +58,7 @@ internal static class SecretHistoryCommands
                     ApiJsonContext.Default.SecretItem,
                     ct);
                 session.Printer.Line($"{item.Name} {(session.IsDryRun ? "would be" : "is")} at version {item.Version}, with the value of version {item.RestoredVersion}.{UsersOf(item)}");
+                NoteRestarts(session, item);
                 NoteNextDeploy(session, item);
                 return ExitCode.Ok;
             });

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Manager.Api.Views;
 using Gantry.Manager.Api.Watch;
 using Gantry.Manager.Control;
 using Gantry.Manager.State;
@@ -81,6 +82,10 @@ internal static class SecretRoutes
         return (kind == SecretKind.Config ? item with { Value = Convert.ToBase64String(api.Commands.Secrets.Open(newest.Sealed)) } : item, $"\"{SecretEtagPrecondition.TagOf(newest)}\"");
     }
 
-    private static ApiResponse Of(ControlApiDependencies api, ObjectChangeOutcome<StoredSecretVersion> outcome) =>
-        new(200, JsonSerializer.SerializeToUtf8Bytes(WatchableLists.ItemOf(api.Store.Current, ChangeResponseMapper.Done(outcome)), ApiJsonContext.Default.SecretItem));
+    private static ApiResponse Of(ControlApiDependencies api, ObjectChangeOutcome<StoredSecretVersion> outcome)
+    {
+        var (state, version) = (api.Store.Current, ChangeResponseMapper.Done(outcome));
+        var item = WatchableLists.ItemOf(state, version) with { Restarts = [.. SecretItemMapper.FindRestarts(state, version)] };
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.SecretItem));
+    }
 }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Control;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
@@ -19,6 +20,14 @@ internal static class SecretItemMapper
         return state.VersionsOf(kind, name).Reverse()
             .Select(v => new SecretVersionItem(v.Version, v.Version == current, v.CreatedAt, v.CreatedBy, [.. users[v.Version].Distinct()]) { RestoredVersion = v.RestoredVersion });
     }
+
+    /// <returns>The running deployments that were begun with this version. Jobs get it at their next run.</returns>
+    public static IEnumerable<SecretRestart> FindRestarts(Snapshot state, StoredSecretVersion version) =>
+        from service in SecretConsumerFinder.Of(state, version.Kind, version.Name)
+        where !service.Spec.Mode.IsJob && service.WantedReplicas > 0
+        from deployment in state.DeploymentsOf(service.Stack)
+        where deployment.Service == service.Name && deployment.CreatedAt == version.CreatedAt && deployment.State == DeploymentState.Running
+        select new SecretRestart(service.FullName, deployment.Id);
 
     public static IEnumerable<SecretConsumerItem> Uses(Snapshot state, SecretKind kind, string name) =>
         SecretConsumerFinder.UsesOf(state, kind, name).Select(u => Of(state, u));

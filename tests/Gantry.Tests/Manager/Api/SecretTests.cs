@@ -30,6 +30,20 @@ public sealed class SecretTests
     }
 
     [Fact]
+    public async Task A_new_value_names_the_services_that_restart_and_their_deployments()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await SetAsync(rig, "secrets", "one");
+        (await rig.DeployAsync("shop", Users)).Dispose();
+        await rig.WhenThroughAsync();
+        Assert.Empty((await SetAsync(rig, "secrets", "one")).Restarts);
+
+        var changed = await SetAsync(rig, "secrets", "two");
+
+        Assert.Equal([new SecretRestart("shop_web", rig.Store.Current.DeploymentsOf("shop").Last().Id)], changed.Restarts);
+    }
+
+    [Fact]
     public async Task A_config_can_be_read_and_a_secret_cannot()
     {
         await using var rig = await ApiRig.StartAsync();
