@@ -13,6 +13,12 @@ internal static class RolloutPolicyMapper
         ["rolling"] = ReleaseStrategy.Rolling,
     };
 
+    private static readonly Dictionary<string, RollbackScope> RollbackScopes = new()
+    {
+        ["service"] = RollbackScope.Service,
+        ["stack"] = RollbackScope.Stack,
+    };
+
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<CanaryStep>> Step = new(
         "services.*.x-gantry.release.steps[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<CanaryStep>, YamlValue>>
@@ -29,6 +35,7 @@ internal static class RolloutPolicyMapper
             ["keep_old"] = static (d, v) => d.Value = d.Value with { KeepOld = v.Duration() ?? default },
             ["pre_deploy"] = static (d, v) => d.PreDeploy = GantryExtensionMapper.ReadCommand(v),
             ["progress_deadline"] = static (d, v) => d.Value = d.Value with { ProgressDeadline = v.Duration() },
+            ["rollback"] = static (d, v) => d.Value = v.TryChoice(RollbackScopes, out var scope) ? d.Value with { Rollback = scope } : d.Value,
             ["steps"] = static (d, v) => d.Value = d.Value with { Steps = [.. v.Items().Select(StepOf)] },
             ["strategy"] = static (d, v) => d.Value = v.TryChoice(Strategies, out var strategy) ? d.Value with { Strategy = strategy } : d.Value,
         });

@@ -164,8 +164,6 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
 /// </summary>
 internal static class PreDeployJobBuilder
 {
-    private const string Suffix = "-pre-deploy";
-
     public static List<ServiceSpec> AddJobs(List<ServiceSpec> services, IReadOnlyDictionary<string, ServiceDeclaration> drafts)
     {
         var names = services.Select(s => s.Name).ToHashSet(StringComparer.Ordinal);
@@ -178,7 +176,7 @@ internal static class PreDeployJobBuilder
                 continue;
             }
 
-            var name = service.Name + Suffix;
+            var name = PreDeployJob.GetName(service.Name);
             if (!names.Add(name))
                 drafts[service.Name].Value.Error("conflict", $"{drafts[service.Name].Value.Path}: its pre_deploy command runs as a service named {ComposeProblemCollector.Quote(name)}, but another service already has this name.", "Rename the other service.");
             all.Add(service with { DependsOn = [.. service.DependsOn, new Dependency(name, DependencyCondition.CompletedSuccessfully)] });

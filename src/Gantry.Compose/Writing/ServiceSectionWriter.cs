@@ -173,6 +173,7 @@ internal static class GantryExtensionWriter
         .Add("drain", policy.Drain is not null, () => Duration(policy.Drain!.Value))
         .Add("keep_old", policy.KeepOld > TimeSpan.Zero, () => Duration(policy.KeepOld))
         .Add("progress_deadline", policy.ProgressDeadline is not null, () => Duration(policy.ProgressDeadline!.Value))
+        .Add("rollback", policy.Rollback == RollbackScope.Service, () => "service")
         .Add("steps", policy.Steps.Count > 0, () => new JsonArray([.. policy.Steps.Select(s => new JsonObject { ["percent"] = s.Percent }.Add("pause", s.Pause is not null, () => Duration(s.Pause!.Value)))]))
         .Add("strategy", policy.Strategy != ReleaseStrategy.Rolling, () => policy.Strategy is ReleaseStrategy.Canary ? "canary" : "blue-green");
 

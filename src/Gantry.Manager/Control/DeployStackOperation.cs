@@ -259,7 +259,7 @@ internal static class UnchangedDeployDetector
 {
     public static bool IsSame(Snapshot state, Stack stack, PreparedStackDeployment request)
     {
-        if (stack.IsRemoved || stack.IsStopped || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed)
+        if (stack.IsRemoved || stack.IsStopped || IsRolledBack(stack) || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed)
             return false;
 
         // Compose returns all three sorted by name, whatever the order in the files.
@@ -269,6 +269,8 @@ internal static class UnchangedDeployDetector
             && JsonWithoutDefaults.AreEqual(deployed.Volumes, spec.Volumes)
             && AreAsDeployed(state, stack, spec.Services, request.Prune);
     }
+
+    private static bool IsRolledBack(Stack stack) => stack.Release is { Failure: not null } release && release.Revision == stack.Revision;
 
     private static bool AreAsDeployed(Snapshot state, Stack stack, IReadOnlyList<ServiceSpec> specs, bool prune)
     {

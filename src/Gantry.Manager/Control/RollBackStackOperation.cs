@@ -2,18 +2,28 @@ using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Control;
 
-/// <summary>Deploys an earlier revision of a stack again, as its newest one. Files of the client are not needed.</summary>
+/// <summary>
+/// Makes an earlier revision of a stack its newest one. Services go back at once, without canary steps. Files of the
+/// client are not needed.
+/// </summary>
 internal sealed class RollBackStackOperation(ControlOperationExecutor run, StackAdmissionChecks checks)
 {
-    /// <param name="revision">Null: the last one before the current one whose deployment succeeded.</param>
-    public ValueTask<StackChangeReport> RunAsync(string name, int? revision, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct) =>
-        run.RunAsync(context => Apply(context, name, revision, condition, caller), caller.Actor, dryRun, ct);
+    /// <param name="revision">Null: the last one before the current one that has worked.</param>
+    /// <param name="runsJobs">Run its <c>pre_deploy</c> commands and other one-time jobs again.</param>
+    public async ValueTask<StackChangeReport> RunAsync(
+        string name, int? revision, bool runsJobs, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+    {
+        var report = await run.RunAsync(context => Apply(context, name, revision, runsJobs, condition, caller), caller.Actor, dryRun, ct);
+        return report with { Warnings = report.Outcome.Warnings };
+    }
 
-    internal StackChangeOutcome Apply(ChangeContext context, string name, int? revision, StackEtagPrecondition condition, Caller caller)
+    internal StackChangeOutcome Apply(ChangeContext context, string name, int? revision, bool runsJobs, StackEtagPrecondition condition, Caller caller)
     {
         var state = context.Tx.State;
         if (state.FindStack(name) is not { IsRemoved: false } stack)
@@ -34,17 +44,29 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor run, Stack
             return StackChangeOutcome.Rejected.Because(problems);
 
         var to = stack.Revision + 1;
-        context.Tx.Put(earlier with { Number = to, CreatedAt = context.Now, CreatedBy = context.Actor.Name, Prune = true });
+        context.Tx.Put(earlier with { Number = to, CreatedAt = context.Now, CreatedBy = context.Actor.Name, Prune = true, RollbackTo = number, RunsJobs = runsJobs });
         context.Tx.Put(StackHostPrivilegeDetector.WithPlain(state, stack, spec, caller.Access) with { Revision = to, Claims = StackResourceClaimCollector.Of(spec), GrantedAccess = StackHostPrivilegeDetector.Granted(state, spec), UpdatedAt = context.Now, UpdatedBy = context.Actor.Name, IsStopped = false });
         var deployment = context.Begin(DeploymentTrigger.Rollback, name, null, stack.Revision, to) with { Message = $"Rollback to revision {number}" };
         context.Tx.Put(deployment);
         context.RecordEvent(EventType.StackDeployed, $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}.", name);
-        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id);
+        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id) { Warnings = runsJobs ? [] : [.. DescribeSkippedJobs(state, earlier)] };
+    }
+
+    private static IEnumerable<string> DescribeSkippedJobs(Snapshot state, StackRevision target)
+    {
+        var awaited = OneTimeJobs.FindAwaited(target.Services);
+        var skipped = target.Services.Where(spec => OneTimeJobs.Contains(spec, awaited)
+            && (state.FindService(target.Stack, spec.Name) is not { } job
+                || CanonicalJson.HashOf(job.Container) != CanonicalJson.HashOf(spec.Container with { Generation = job.Generation })));
+        if (string.Join(", ", skipped.Select(s => s.Name)) is { Length: > 0 } names)
+            yield return $"The rollback does not run {names}. To run the jobs of that revision: gantry stack rollback {target.Stack} {target.Number} --run-jobs";
     }
 
     private static int? LastGood(Snapshot state, Stack stack) => state.DeploymentsOf(stack.Name)
-        .Where(d => d is { State: DeploymentState.Succeeded, Service: null, Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback } && d.ToRevision < stack.Revision && state.FindStackRevision(stack.Name, d.ToRevision) is not null)
-        .Select(d => (int?)d.ToRevision).LastOrDefault();
+        .Where(d => d is { State: DeploymentState.Succeeded, Service: null, Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback })
+        .Where(d => d.CreatedAt >= stack.CreatedAt).Select(d => (int?)d.ToRevision).Append(stack.LastWorkingRevision)
+        .Where(number => number < stack.Revision && state.FindStackRevision(stack.Name, number.Value) is not null)
+        .Max();
 
     // Ten versions of each are kept, as of revisions, but others may have changed them more often.
     private static IEnumerable<string> MissingSecrets(Snapshot state, StackSpec spec) =>

@@ -26,6 +26,9 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
         if (changed.Count == 0)
             return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has no update to {WordOf(action)}{(action == RolloutAction.Promote ? ": only a canary that has reached a step is promoted" : "")}.");
 
+        // A database whose update is through is only still being watched. It is not what the user means to abort.
+        if (action == RolloutAction.Abort && changed.FindAll(s => !HasUpgradedItsData(tx, s)) is { Count: > 0 } others)
+            changed = others;
         changed.ForEach(service => Change(tx, service, action, actor, now));
         tx.AddEvent(new ClusterEvent(now, TypeOf(action), $"{actor} {WordOf(action)}{(WordOf(action)[^1] == 'e' ? "d" : "ed")} the update of {string.Join(", ", changed.Select(s => s.Name))} in {deployment.Stack}.")
         {
@@ -36,6 +39,11 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
         });
         return new ObjectChangeOutcome<Deployment>.Succeeded(deployment);
     }
+
+    private static bool HasUpgradedItsData(Transaction tx, Service service) =>
+        service.Rollout!.StepsDone >= service.Release.Steps.Count
+        && WritableStorage.FindUpgraded(tx.LastWorking(service)?.Container, service.Container) is not null
+        && tx.State.TasksOf(service.Id).All(t => !t.IsLive || t.Revision == service.Revision);
 
     private static void Change(Transaction tx, Service service, RolloutAction action, Actor actor, DateTimeOffset now)
     {

@@ -8,6 +8,7 @@ using Gantry.Manager.Schedule;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Planning;
 
@@ -49,17 +50,38 @@ internal static class ReconcileRound
         ServiceVirtualAddressAllocator.Assign(tx, services);
         foreach (var id in services.TakeWhile(_ => !tx.IsFull))
             ServiceReconciler.Apply(context, id);
+        FollowReleases(context, look, services);
 
         var waiting = tx.State.WaitingServices.Where(s => look.HasPlaceChanged || services.Contains(s.Id) || HasLeaderIn(tx.State, s, services));
         if (!tx.IsFull)
             PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule, placer);
         PortAndSubnetAllocator.Apply(tx, services);
         foreach (var stack in look.StacksIn(tx.State).TakeWhile(_ => !tx.IsFull))
+        {
             DeploymentProgressRecorder.Apply(context, stack);
+            ReleaseReconciler.EndIfProven(tx, stack);
+        }
+
         if (look.IsEverything && !tx.IsFull)
             Rebalancer.PutWhenCalm(tx, now);
         return context.Schedule;
     }
+
+    // After the services and before the deployments: a deployment must not end between the rollback of one service and
+    // that of its stack.
+    private static void FollowReleases(ReconcileContext context, ReconcileScope scope, SortedSet<ServiceId> reconciled)
+    {
+        var state = context.Tx.State;
+        if (reconciled.Any(id => state.Find(id) is null))
+            StackReconciler.ForgetUnusedNetworks(context.Tx);
+        foreach (var stack in scope.StacksIn(state).TakeWhile(_ => !context.Tx.IsFull))
+            ReleaseReconciler.Apply(context, stack);
+    }
+
+    /// <summary>Whether the release holds the service for the other, or judges its failures by the state of the others.</summary>
+    private static bool IsTiedByRelease(Snapshot state, Service service, Service other) =>
+        ReleaseHold.IsHeldBy(state, service, other)
+        || (service.Rollout is not null && state.TasksOf(service.Id).Any(t => t.CreatedAt >= service.UpdatedAt && (t.HasFailed || t.HasCompleted)));
 
     // A node may now fit, because a service that this one depends on for its placement has moved there.
     private static bool HasLeaderIn(Snapshot state, Service service, SortedSet<ServiceId> moved) =>
@@ -82,7 +104,7 @@ internal static class ReconcileRound
             {
                 if (dependent.Spec.DependsOn.FirstOrDefault(d => d.Service == moved.Name) is { } dependency && ids.Add(dependent.Id) && dependency.Restart)
                     movers.Enqueue(dependent);
-                else if (ExclusiveResourceHandover.IsNeededBy(state, dependent))
+                else if (!ids.Contains(dependent.Id) && (ExclusiveResourceHandover.IsNeededBy(state, dependent) || IsTiedByRelease(state, dependent, moved)))
                     ids.Add(dependent.Id);
             }
         }

@@ -42,8 +42,11 @@ internal static class ExclusiveResourceHandover
 
     /// <summary>Whether an outdated task of the service holds what the newest file gives to another service or network.</summary>
     public static bool IsHeldBy(Snapshot state, Service service, ServiceTask outdated) =>
-        SpecOf(state, outdated) is { } held
-        && state.ServicesOf(service.Stack).Any(other => !other.IsRemoved && (other.Id == service.Id
+        SpecOf(state, outdated) is { } held && IsHeldBy(state, service, held);
+
+    /// <summary>As above, for any task with these containers.</summary>
+    public static bool IsHeldBy(Snapshot state, Service service, ContainerSpec held) =>
+        state.ServicesOf(service.Stack).Any(other => !other.IsRemoved && (other.Id == service.Id
             ? SharedSubnet(state, held, other.Container) is not null
             : Shared(state, held, other.Container) is not null && Shared(state, service.Container, other.Container) is null));
 

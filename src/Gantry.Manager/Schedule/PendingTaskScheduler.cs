@@ -134,17 +134,24 @@ internal sealed class PendingTaskScheduler
         AffinityIndex affinities,
         DateTimeOffset now)
     {
+        // A task of the version before an update is placed by the rules of that version.
+        if (waiting is [var first, ..] && first.Revision != service.Revision && state.FindRevision(service.Id, first.Revision) is { } previous)
+            service = service.AtRevision(previous);
         var holding = tasks.Where(t => t.HoldsResources).ToLookup(t => (t.Run, t.Slot));
+        var withImage = ImageLocality.Of(state, service);
+
+        // The whole deploy waits for a pre_deploy command, so it should not wait for an image.
+        var preferred = PreDeployJob.Matches(service.FileSpec) && withImage.Count > 0 ? withImage[0] : (NodeId?)null;
         return PlacementRequest.For(
             service,
             container,
             StrategyOf(state, service),
             volume => state.FindVolume(volume) is not { } known || VolumeFilter.Pins(known.Spec),
             TaskCountOnNode.Of(service, tasks, now),
-            waiting.ConvertAll(t => holding.Contains((t.Run, t.Slot)) ? SlotOf(state, service, t, holding[(t.Run, t.Slot)]) : new PendingTask(t.Id, t.Slot) { Only = t.NodeId })) with
+            waiting.ConvertAll(t => holding.Contains((t.Run, t.Slot)) ? SlotOf(state, service, t, holding[(t.Run, t.Slot)]) : new PendingTask(t.Id, t.Slot) { Only = t.NodeId, Preferred = preferred })) with
         {
             Neighbours = affinities.NeighboursOf(service),
-            NodesWithImage = ImageLocality.Of(state, service),
+            NodesWithImage = withImage,
         };
     }
 

@@ -9,28 +9,46 @@ namespace Gantry.Manager.State;
 internal static class JobRunQueries
 {
     /// <summary>
-    /// The runs since the service got its current revision, newest first, without those that were skipped. A new version of
-    /// a secret does not count: a migration must not run again because a password has changed.
+    /// The runs since the service got its current revision, newest first, without those that a schedule skipped. A new
+    /// version of a secret does not count: a migration must not run again because a password has changed.
     /// </summary>
-    public static IEnumerable<JobRun> Current(Snapshot state, Service service) =>
-        state.RunsOf(service.Id).Reverse().Where(r => r.State != JobRunState.Skipped).TakeWhile(r => r.Revision == service.Revision || DoesTheSame(state, service, r.Revision));
+    public static IEnumerable<JobRun> Current(Snapshot state, Service service)
+    {
+        var wasDeployed = false;
+        foreach (var run in state.RunsOf(service.Id).Reverse().Where(r => r.State != JobRunState.Skipped || r.Trigger == JobTrigger.Rollback))
+        {
+            // A run that a rollback has skipped no longer counts once a user has asked for it (--run-jobs).
+            if ((run.Revision != service.Revision && !DoesTheSame(state, service, run.Revision)) || (wasDeployed && run.Trigger == JobTrigger.Rollback))
+                yield break;
+            wasDeployed |= run.Trigger == JobTrigger.Deploy;
+            yield return run;
+        }
+    }
 
     /// <summary>
-    /// The run that decides whether the current revision has done its work: one that succeeded, or else the newest. Null
-    /// while it has not run.
+    /// The run that decides whether the current revision has done its work: one that succeeded or that a rollback has
+    /// skipped, or else the newest. Null while it has not run.
     /// </summary>
     public static JobRun? Deciding(Snapshot state, Service service)
     {
         JobRun? newest = null;
         foreach (var run in Current(state, service))
         {
-            if (run.State == JobRunState.Succeeded)
+            if (run is { State: JobRunState.Succeeded } or { Trigger: JobTrigger.Rollback })
                 return run;
             newest ??= run;
         }
 
         return newest;
     }
+
+    /// <summary>Whether the current revision has done its work, or a rollback has skipped it.</summary>
+    public static bool IsDone(Snapshot state, Service service) =>
+        Deciding(state, service) is { State: JobRunState.Succeeded } or { Trigger: JobTrigger.Rollback };
+
+    /// <returns>The deciding run if it did not succeed and no other will follow; otherwise null.</returns>
+    public static JobRun? FindFinalFailure(Snapshot state, Service service) =>
+        Deciding(state, service) is { State: JobRunState.Failed or JobRunState.Cancelled } run && !IsToBeRepeated(service, run) ? run : null;
 
     private static bool DoesTheSame(Snapshot state, Service service, int earlier) =>
         state.FindRevision(service.Id, service.Revision)?.Container is { Secrets.Count: > 0 } now
@@ -43,6 +61,10 @@ internal static class JobRunQueries
     /// <summary>Whether a deploy or a change of the service was made after the run had failed or was cancelled: it wants another one.</summary>
     public static bool IsToBeRepeated(Service service, JobRun run) =>
         run.State is JobRunState.Failed or JobRunState.Cancelled && run.FinishedAt < service.UpdatedAt;
+
+    /// <summary>Whether it is the job of a <c>gantry run</c> that has ended, and is only kept for its output.</summary>
+    public static bool IsFinishedCommand(Snapshot state, Service service) =>
+        service.OneOffOf is not null && Newest(state, service) is { HasFinished: true };
 
     /// <summary>The next run of the service, not stored yet.</summary>
     public static JobRun Next(Snapshot state, Service service, JobTrigger trigger, DateTimeOffset now) =>

@@ -43,13 +43,16 @@ internal static class ServiceRollbackExtensions
                     Overrides = new ServiceOverrides { Replicas = service.Overrides.Replicas },
                     Generation = to.Container.Generation,
                     Rollback = new RecordedRollback(to.Number, reason, now) { IsRequested = isRequested },
-
-                    // Before the switch of a blue-green release the restored tasks are those that serve.
-                    Rollout = service.ServingRevision == to.Number ? new Rollout(service.Revision, to.Number, now) { StepReachedAt = now, IsRollback = true } : null,
+                    Rollout = service.CreateRolloutBackTo(to.Number, now),
                     HaltedRevision = null,
                     HaltReason = null,
                     UpdatedAt = now,
                 },
                 now);
     }
+
+    /// <summary>Before the switch of a blue-green release, the restored tasks are those that serve, and go on to.</summary>
+    /// <returns>The rollout with which a rollback begins; null if it begins like any update.</returns>
+    public static Rollout? CreateRolloutBackTo(this Service service, int revision, DateTimeOffset now) =>
+        service.ServingRevision == revision ? new Rollout(service.Revision, revision, now) { StepReachedAt = now, IsRollback = true } : null;
 }

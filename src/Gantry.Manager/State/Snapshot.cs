@@ -207,6 +207,8 @@ internal static class ServiceRevisionExtensions
                 tx.Put(new ServiceRevision(service.Id, service.Revision, hash, container, now) { FileSpec = service.FileSpec });
             }
 
+            if (!service.IsSkipped)
+                service = service with { SkippedRevision = null };
             tx.Put(service);
             return service;
         }

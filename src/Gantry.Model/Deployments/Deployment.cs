@@ -49,6 +49,9 @@ public sealed record Deployment(
     /// <summary>Settings of its tasks that engines accepted but ignore, for people.</summary>
     public IReadOnlyList<string> EngineWarnings { get; init => field = value ?? []; } = [];
 
+    /// <summary>After a failure: the services that were not rolled back. Empty otherwise.</summary>
+    public IReadOnlyList<KeptChange> KeptChanges { get; init => field = value ?? []; } = [];
+
     /// <summary>The number of replicas that <see cref="DeploymentTrigger.Scale"/> asked for: a stopped service runs none of them.</summary>
     public int? Replicas { get; init; }
 }
@@ -98,6 +101,19 @@ public sealed record ServiceDeploymentProgress(string Service, DeploymentState S
 
     /// <summary>It is paused, or a canary that must be promoted: it goes on only when a user asks for it.</summary>
     public bool NeedsUser { get; init; }
+}
+
+/// <summary>A service that a failed deployment leaves at its new version, or leaves removed.</summary>
+public sealed record KeptChange(string Service)
+{
+    /// <summary>The deployment has removed the service.</summary>
+    public bool IsRemoved { get; init; }
+
+    /// <summary>Why it did not go back with the stack, for people. Null when the stack was not rolled back.</summary>
+    public string? Reason { get; init; }
+
+    /// <summary>Returns a sentence for people that follows the name of the service.</summary>
+    public string Describe() => $"{(IsRemoved ? "stays removed" : "stays at the new version")}{(Reason is null ? "" : $": {Reason}")}.";
 }
 
 /// <summary>What became of one task of a deployment. If it failed, <see cref="Deployment.Failures"/> says how.</summary>

@@ -72,6 +72,7 @@ public static class EventType
     public const string StackDeployed = "stack.deployed";
     public const string StackRemoved = "stack.removed";
     public const string StackRemoving = "stack.removing";
+    public const string StackRolledBack = "stack.rolled_back";
     public const string StackStarting = "stack.starting";
     public const string StackStopping = "stack.stopping";
     public const string TaskCrashLoop = "task.crash_loop";

@@ -57,6 +57,9 @@ public enum JobTrigger
     Deploy,
     Cron,
     Manual,
+
+    /// <summary>A rollback restored the job. Such a run is skipped, and counts as done.</summary>
+    Rollback,
 }
 
 [JsonConverter(typeof(TolerantEnumConverter<JobRunState>))]

@@ -22,13 +22,16 @@ public sealed record RolloutPolicy
     /// <summary>An update that brings no further task into service for this long has failed. Null: 10 minutes.</summary>
     public TimeSpan? ProgressDeadline { get; init; }
 
+    /// <summary>What goes back when the update of this service, or its <c>pre_deploy</c> command, fails.</summary>
+    public RollbackScope Rollback { get; init; }
+
     public TimeSpan EffectiveDrain => Drain ?? TimeSpan.FromSeconds(5);
 
     public TimeSpan EffectiveDeadline => ProgressDeadline ?? TimeSpan.FromMinutes(10);
 
     public bool Equals(RolloutPolicy? other) => other is not null
         && (Strategy, Drain, KeepOld, ProgressDeadline) == (other.Strategy, other.Drain, other.KeepOld, other.ProgressDeadline)
-        && Steps.SequenceEqual(other.Steps);
+        && Rollback == other.Rollback && Steps.SequenceEqual(other.Steps);
 
     public override int GetHashCode() => HashCode.Combine(Strategy, Drain, KeepOld, ProgressDeadline, Steps.Count);
 }
@@ -46,6 +49,19 @@ public enum ReleaseStrategy
 
     /// <summary>A share of the tasks is replaced, then the update waits for a time or for <c>gantry deployment promote</c>.</summary>
     Canary,
+}
+
+/// <summary>What a failed update takes back (<c>x-gantry.release.rollback</c>).</summary>
+[JsonConverter(typeof(TolerantEnumConverter<RollbackScope>))]
+public enum RollbackScope
+{
+    Unrecognized = -1,
+
+    /// <summary>Every service that the deploy has changed.</summary>
+    Stack,
+
+    /// <summary>Only the service that failed.</summary>
+    Service,
 }
 
 /// <param name="Percent">1 to 100: the share of tasks that run the new version, at least one.</param>

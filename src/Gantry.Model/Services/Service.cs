@@ -40,6 +40,12 @@ public sealed record Service(
     public RecordedRollback? Rollback { get; init; }
 
     /// <summary>
+    /// For a service that others wait for to complete: the revision that a rollback has restored without running it.
+    /// Null once the service has another revision.
+    /// </summary>
+    public int? SkippedRevision { get; init; }
+
+    /// <summary>
     /// When a deploy last changed which services its tasks must, or must not, run beside: earlier tasks may have to move.
     /// Null: never.
     /// </summary>
@@ -106,10 +112,15 @@ public sealed record Service(
 
     /// <summary>
     /// What must be there before its tasks start. The version that is restored has worked before; what the failed one needed must
-    /// not hold it up, and until the next deploy the jobs of the stack, such as <c>pre_deploy</c>, are those of the failed one.
+    /// not hold it up. After the rollback of one service, the jobs of the stack are still those of the failed version.
     /// </summary>
-    public IEnumerable<Dependency> StartDependencies =>
-        IsRollingBack ? [] : Spec.DependsOn.Where(d => Rollback is null || d.Condition != DependencyCondition.CompletedSuccessfully);
+    public IEnumerable<Dependency> StartDependencies => Rollback switch
+    {
+        null => Spec.DependsOn,
+        _ when IsRollingBack && (Rollout is not null || UpdatedAt <= Rollback.At) =>
+            Spec.DependsOn.Where(d => Rollback.AwaitsJobs && d.Condition == DependencyCondition.CompletedSuccessfully),
+        _ => Spec.DependsOn.Where(d => Rollback.IsOfStack || d.Condition != DependencyCondition.CompletedSuccessfully),
+    };
 
     /// <summary>
     /// The only revision whose tasks receive traffic: until the switch of a blue-green release the old one, then the new one.
@@ -128,7 +139,24 @@ public sealed record Service(
     public PublishedPort Numbered(PublishedPort port) =>
         port.Published != 0 ? port : port with { Published = ChosenPorts.GetValueOrDefault(KeyOf(port)) };
 
-    public int WantedReplicas => IsStopped || IsRemoved ? 0 : Spec.Replicas;
+    public int WantedReplicas => IsStopped || IsRemoved || IsSkipped ? 0 : Spec.Replicas;
+
+    /// <inheritdoc cref="SkippedRevision"/>
+    public bool IsSkipped => SkippedRevision == Revision;
+
+    /// <summary>
+    /// Returns the service as it was at an earlier revision, with its present number of replicas: the rules for tasks of
+    /// that revision. The result must not be stored.
+    /// </summary>
+    public Service AtRevision(ServiceRevision revision) => this with
+    {
+        FileSpec = (revision.FileSpec ?? FileSpec) with { Container = revision.Container, Replicas = Spec.Replicas },
+        Overrides = ServiceOverrides.None,
+        Revision = revision.Number,
+        Generation = revision.Container.Generation,
+        Rollout = null,
+        Rollback = null,
+    };
 }
 
 /// <summary>
@@ -165,4 +193,13 @@ public sealed record RecordedRollback(int ToRevision, string Reason, DateTimeOff
 {
     /// <summary>A user asked for it: no update has failed.</summary>
     public bool IsRequested { get; init; }
+
+    /// <summary>The whole stack has gone back, so the jobs that the service depends on are of the same version.</summary>
+    public bool IsOfStack { get; init; }
+
+    /// <summary>The restored version starts only after its one-time jobs have run again.</summary>
+    public bool AwaitsJobs { get; init; }
+
+    /// <summary>The service or job whose failure took this one back. Null: it failed itself, or a user asked.</summary>
+    public string? CausedBy { get; init; }
 }

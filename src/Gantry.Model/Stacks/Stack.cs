@@ -39,6 +39,15 @@ public sealed record Stack(
     /// <summary>Like <see cref="PlainVolumes"/>: networks that a node joins only while they are Gantry's bridges without options.</summary>
     public IReadOnlyList<string>? PlainNetworks { get; init; }
 
+    /// <summary>The release that is under way or was rolled back; null otherwise. Written only by Reconcile.</summary>
+    public StackRelease? Release { get; init; }
+
+    /// <summary>
+    /// The last revision whose services all ran when a deploy replaced it, however its own deployment had ended. Null:
+    /// none is known. Written only by Reconcile.
+    /// </summary>
+    public int? LastWorkingRevision { get; init; }
+
     /// <summary>Stopped by <c>stack stop</c>; a deploy starts it again.</summary>
     public bool IsStopped { get; init; }
 
@@ -64,7 +73,14 @@ public sealed record StackRevision(
     IReadOnlyList<VolumeSpec> Volumes,
     DateTimeOffset CreatedAt,
     string CreatedBy,
-    bool Prune = true);
+    bool Prune = true)
+{
+    /// <summary>The revision that <c>stack rollback</c> has copied into this one. Null: it was deployed from files.</summary>
+    public int? RollbackTo { get; init; }
+
+    /// <summary>For a rollback: its <c>pre_deploy</c> commands and other one-time jobs run again.</summary>
+    public bool RunsJobs { get; init; }
+}
 
 /// <summary>
 /// The parsed content of compose files, with every name resolved. Created by Gantry.Compose, stored in

@@ -102,6 +102,8 @@ internal sealed class ChangeSubmitter(CommandContext session)
     {
         foreach (var warning in last?.EngineWarnings ?? [])
             session.Printer.Warning(warning);
+        foreach (var service in last?.Services.Where(s => s is { State: DeploymentState.Succeeded, Blocked: not null }) ?? [])
+            session.Printer.Warning($"{last!.Stack}_{service.Service}: {service.Blocked}");
     }
 
     private int Outcome(Deployment deployment) => deployment.State switch
@@ -123,7 +125,7 @@ internal sealed class ChangeSubmitter(CommandContext session)
     private CliException Failed(Deployment deployment)
     {
         var services = deployment.Services.Where(s => s.State == DeploymentState.Failed).ToList();
-        foreach (var service in services.Where(s => s.Blocked is not null && s.Blocked != deployment.Reason))
+        foreach (var service in services.Where(s => s.Blocked is not null && !IsCause(deployment, s)))
             session.Printer.Note($"{deployment.Stack}_{service.Service}: {service.Blocked}");
 
         // Often it says more than the exit code, and the container may be gone when somebody looks.
@@ -134,12 +136,24 @@ internal sealed class ChangeSubmitter(CommandContext session)
                 session.Printer.Note($"  {line}");
         }
 
-        if (services.Count > 0)
-            session.Printer.Hint($"Run gantry explain {deployment.Stack}_{services[0].Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task.");
+        PrintKeptChanges(deployment);
+        if ((services.Find(s => IsCause(deployment, s)) ?? services.FirstOrDefault()) is { } cause)
+            session.Printer.Hint($"Run gantry explain {deployment.Stack}_{cause.Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task.");
         var noun = DeploymentStateFormatter.NounOf(deployment.Kind);
         return new CliException(
             ExitCode.DeploymentFailed,
             $"{char.ToUpperInvariant(noun[0])}{noun[1..]} of {DeploymentStateFormatter.SubjectOf(deployment)} failed: {deployment.Reason ?? $"see 'gantry deployment inspect {deployment.Id.Value.Shown}'."}");
+    }
+
+    private static bool IsCause(Deployment deployment, ServiceDeploymentProgress service) =>
+        service.Blocked is { } blocked && deployment.Reason?.StartsWith(blocked, StringComparison.Ordinal) == true;
+
+    private void PrintKeptChanges(Deployment deployment)
+    {
+        foreach (var kept in deployment.KeptChanges.Where(k => k.Reason is not null))
+            session.Printer.Note($"{deployment.Stack}_{kept.Service} {kept.Describe()}");
+        if (deployment.KeptChanges.Count > 0)
+            session.Printer.Hint($"To roll back every service: gantry stack rollback {deployment.Stack}");
     }
 
     private async Task<CliException> TimedOutAsync(

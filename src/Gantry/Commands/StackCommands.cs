@@ -130,9 +130,15 @@ internal static class StackHistoryCommands
     {
         var stack = parts.Stack();
         var revision = new Argument<int?>("REVISION") { Description = "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)", Arity = ArgumentArity.ZeroOrOne };
-        return new Command("rollback", "Roll a stack back by deploying an earlier revision again").With(stack, revision).Changes(parts)
+        var runJobs = new Option<bool>("--run-jobs") { Description = "Also run the pre_deploy commands, migrations and other one-time jobs of that revision" };
+        return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations").With(stack, revision, runJobs).Changes(parts)
             .Does(parts, (session, ct) => new ChangeSubmitter(session).RunAsync(
-                dryRun => ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Of("stacks", session.Get(stack), "rollback"), ("revision", Text(session.Get(revision))), ("dryRun", dryRun))), ct));
+                dryRun => ApiRequest.Post(ApiPathBuilder.With(
+                    ApiPathBuilder.Of("stacks", session.Get(stack), "rollback"),
+                    ("revision", Text(session.Get(revision))),
+                    ("runJobs", ApiPathBuilder.Flag(session.Get(runJobs))),
+                    ("dryRun", dryRun))),
+                ct));
     }
 
     private static string? Text(int? revision) => revision is { } number ? $"{number}" : null;

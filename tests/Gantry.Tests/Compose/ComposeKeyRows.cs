@@ -134,6 +134,7 @@ internal static class ComposeKeyRows
         ("services.*.x-gantry.release.keep_old", "x-gantry: {release: {strategy: blue-green, keep_old: 1m}}", "\"keepOld\":\"00:01:00\""),
         ("services.*.x-gantry.release.pre_deploy", "x-gantry: {release: {pre_deploy: ./migrate up}}", "\"command\":[\"./migrate\",\"up\"]"),
         ("services.*.x-gantry.release.progress_deadline", "x-gantry: {release: {progress_deadline: 2m}}", "\"release\":{\"progressDeadline\":\"00:02:00\"}"),
+        ("services.*.x-gantry.release.rollback", "x-gantry: {release: {rollback: service}}", "\"release\":{\"rollback\":\"service\"}"),
         ("services.*.x-gantry.release.steps", "x-gantry: {release: {strategy: canary, steps: [{percent: 5}]}}", "\"steps\":[{\"percent\":5}]"),
         ("services.*.x-gantry.release.strategy", "x-gantry: {release: {strategy: canary, steps: [{percent: 5}]}}", "\"strategy\":\"canary\""),
         ("services.*.x-gantry.release.steps[].pause", "x-gantry: {release: {strategy: canary, steps: [{percent: 5, pause: 1m}]}}", "\"pause\":\"00:01:00\""),

@@ -101,7 +101,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
                 await SettleAsync(ct);
                 return "";
             default:
-                return await ShowAsync(words, ct);
+                return await RunReleaseCommandAsync(words, ct);
         }
     }
 
@@ -121,6 +121,29 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     {
         _manager.Dispose();
         return _store.DisposeAsync();
+    }
+
+    private async Task<string> RunReleaseCommandAsync(string[] words, CancellationToken ct)
+    {
+        switch (words)
+        {
+            case ["rollback", var stack, .. var options]:
+                return await RollBackAsync(stack, options, ct);
+            case ["restart", var service]:
+                var id = State.Services.Single(s => s.FullName == service).Id;
+                await ChangeAsync(context => RestartServiceOperation.Apply(context, id, ServiceEtagPrecondition.None), ct);
+                return "";
+            case ["kill", var task, var version]:
+                await _workers.KillAsync(task, int.Parse(version.TrimStart('v'), CultureInfo.InvariantCulture), ct);
+                await SettleAsync(ct);
+                return "";
+            case ["show", "slots"]:
+                return FormatSlots();
+            case ["show", "result", var stack]:
+                return FormatResult(stack);
+            default:
+                return await ShowAsync(words, ct);
+        }
     }
 
     private async Task<string> ShowAsync(string[] words, CancellationToken ct) => words switch
@@ -179,10 +202,23 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             return;
         }
 
-        var deployment = _store.Current.DeploymentsOf(stack).Last().Id;
+        var deployment = _store.Current.DeploymentsOf(stack).Last(d => d.Service is null).Id;
         Assert.IsType<ObjectChangeOutcome<Deployment>.Succeeded>(await _store.UpdateAsync(
             tx => RolloutControlOperation.Apply(tx, deployment, Enum.Parse<RolloutAction>(verb, ignoreCase: true), StackEtagPrecondition.None, new Actor("ana"), Now), ct));
         await SettleAsync(ct);
+    }
+
+    /// <param name="options">A revision, and <c>run-jobs</c>.</param>
+    /// <returns>The warnings of the command, or why it was rejected.</returns>
+    private async Task<string> RollBackAsync(string stack, string[] options, CancellationToken ct)
+    {
+        var revision = options.Where(o => o != "run-jobs").Select(o => (int?)int.Parse(o, CultureInfo.InvariantCulture)).FirstOrDefault();
+        var operation = new RollBackStackOperation(new ControlOperationExecutor(_store, _ids, _time), new StackAdmissionChecks([]));
+        var outcome = await _store.UpdateAsync(
+            tx => operation.Apply(new ChangeContext(tx, new Actor("ana"), Now, _ids), stack, revision, options.Contains("run-jobs"), StackEtagPrecondition.None, new Caller("ana", AccessLevel.Operate)),
+            ct);
+        await SettleAsync(ct);
+        return outcome is StackChangeOutcome.Rejected(var reason) ? $"{reason}\n" : string.Concat(outcome.Warnings.Select(w => $"{w}\n"));
     }
 
     private async Task ChangeAsync(Func<ChangeContext, StackChangeOutcome> apply, CancellationToken ct)
@@ -347,6 +383,24 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         }
 
         return lines.ToString();
+    }
+
+    /// <summary>The live tasks of each service: slot, revision, and the state unless it is running.</summary>
+    private string FormatSlots() => string.Concat(
+        from service in State.Services.OrderBy(s => s.FullName, StringComparer.Ordinal)
+        let live = State.TasksOf(service.Id).Where(t => t.IsLive).OrderBy(t => t.Slot).ThenBy(t => t.Revision)
+        let slots = live.Select(t => $" {t.Slot}=v{t.Revision}{(t.State == TaskState.Running ? "" : $"({t.State.Word()})")}")
+        select $"{service.FullName} at v{service.Revision}:{string.Concat(slots)}\n");
+
+    /// <summary>The last deployment of the whole stack, as the command that waits for it reports it.</summary>
+    private string FormatResult(string stack)
+    {
+        var deployment = State.DeploymentsOf(stack).Last(d => d.Service is null);
+        var reason = deployment.Reason is null ? "" : $": {deployment.Reason}";
+        var notes = deployment.Services.Where(s => s.Blocked is not null && deployment.State != DeploymentState.Failed)
+            .Select(s => $"  {s.Service}: {s.Blocked}\n");
+        var kept = deployment.KeptChanges.Select(k => $"  {k.Service} {k.Describe()}\n");
+        return $"{deployment.State.ToString().ToLowerInvariant()}{reason}\n{string.Concat(notes.Concat(kept))}";
     }
 
     /// <summary>The tasks whose addresses each service's name gives.</summary>

@@ -38,9 +38,17 @@ internal sealed class ScenarioWorkers(StateStore store, TimeProvider time, Func<
         await ReportAsync(task, Now(task, state, $"Exited with code {code}.") with { ExitCode = code }, ct);
     }
 
+    /// <summary>Kills the running task of one revision, for slots that run two.</summary>
+    public async Task KillAsync(string name, int revision, CancellationToken ct)
+    {
+        var task = store.Current.Tasks.First(t => Is(t, name) && t.Revision == revision && t.State == TaskState.Running);
+        await ReportAsync(task, Now(task, TaskState.Failed, "Exited with code 137.") with { ExitCode = 137 }, ct);
+    }
+
     public async Task SetHealthAsync(string name, TaskHealth health, string output, CancellationToken ct)
     {
-        var task = Running(name);
+        var task = store.Current.Tasks.Where(t => Is(t, name) && t is { State: TaskState.Running, Observed.Health: not TaskHealth.None })
+            .MaxBy(t => t.CreatedAt) ?? Running(name);
         var said = output.Length > 0 ? output : task.Observed.HealthOutput;
         await ReportAsync(task, Now(task, TaskState.Running, "Running.") with { Health = health, HealthOutput = said }, ct);
     }

@@ -64,11 +64,12 @@ internal static class StackRoutes
         routes.Change<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/stacks/{name}/rollback",
-            "Deploys an earlier revision of a stack again, as a new revision.",
+            "Rolls a stack back to an earlier revision, which becomes a new revision. Canary steps and one-time jobs are skipped.",
             request => commands.RollBackStack.RunAsync(
-                request.Http.RouteText("name"), RevisionAsked(request.Http, "revision"), request.StackCondition, request.Caller, request.IsDryRun, request.Aborted),
+                request.Http.RouteText("name"), RevisionAsked(request.Http, "revision"), request.Http.QueryFlag("runJobs"), request.StackCondition, request.Caller, request.IsDryRun, request.Aborted),
             ApiRouteTable.CreationHeaders,
-            ("revision", "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)."));
+            ("revision", "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)."),
+            ("runJobs", "If true, also runs the pre_deploy commands and other one-time jobs of that revision."));
         routes.List("/v1/stacks/{name}/revisions", "Returns the stored revisions of a stack, newest first.", http => WatchableLists.Revisions(api.Store.Current.StackNamed(http.RouteText("name")).Name), [404]);
 
         // Files often contain passwords, which whoever may only look does not need.

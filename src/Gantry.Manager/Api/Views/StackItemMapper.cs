@@ -14,14 +14,15 @@ internal static class StackItemMapper
     public static StackItem Of(Snapshot state, Stack stack)
     {
         var (services, wanted, inService, crashLooping, isHealthy) = (0, 0, 0, 0, true);
-        foreach (var service in state.ServicesOf(stack.Name))
+        foreach (var service in state.ServicesOf(stack.Name).Where(s => !JobRunQueries.IsFinishedCommand(state, s)))
         {
             var count = ReplicaCounts.Of(state, service);
             services++;
             wanted += count.Wanted;
             inService += count.InService;
             crashLooping += count.CrashLooping;
-            isHealthy &= !(service is { Spec.Mode.IsJob: true, OneOffOf: null } && JobRunQueries.Newest(state, service) is { State: JobRunState.Failed });
+            isHealthy &= !(service is { Spec.Mode.IsJob: true, OneOffOf: null } && JobRunQueries.Newest(state, service) is { State: JobRunState.Failed }
+                && JobRunQueries.Deciding(state, service) is not { Trigger: JobTrigger.Rollback });
             isHealthy &= count.InService >= count.Wanted && !service.IsHalted && ConflictingPortDetector.ReasonOf(state, service) is null;
         }
 

@@ -21,6 +21,8 @@ internal static class JobDeploymentProgressCalculator
         var wanted = service.Spec.Mode.IsGlobal ? context.NodesFor(service).Count : service.WantedReplicas;
         if (JobRunQueries.Deciding(state, service) is not { } run || JobRunQueries.IsToBeRepeated(service, run))
             return new ServiceDeploymentProgress(service.Name, DeploymentState.Running, wanted, 0);
+        if (run.Trigger == JobTrigger.Rollback)
+            return new ServiceDeploymentProgress(service.Name, DeploymentState.Succeeded, 0, 0);
         return new ServiceDeploymentProgress(service.Name, StateOf(run), run.Wanted > 0 ? run.Wanted : wanted, run.Succeeded)
         {
             Failures = run.Failed,

@@ -22,12 +22,6 @@ internal static class DeploymentProgressRecorder
     /// <summary>As long as its events are kept: names of short-lived stacks must not fill the store.</summary>
     private static readonly TimeSpan KeptAfterStack = TimeSpan.FromDays(14);
 
-    /// <summary>
-    /// A deployment counts as failed when this many tasks of one revision failed before they were in service; failed
-    /// tasks are still replaced.
-    /// </summary>
-    private const int FailuresAllowed = 3;
-
     public static void Apply(ReconcileContext context, string stack)
     {
         var deployments = context.Tx.State.DeploymentsOf(stack).ToList();
@@ -50,9 +44,9 @@ internal static class DeploymentProgressRecorder
     /// <summary>An update is watched for a while after its deployment has succeeded: if it is rolled back then, the deployment has failed after all.</summary>
     private static void FailLate(ReconcileContext context, Deployment deployment, DateTimeOffset finishedAt)
     {
-        var undone = context.Tx.State.ServicesOf(deployment.Stack).FirstOrDefault(s => (deployment.Service is null || s.Name == deployment.Service) && s.Rollback is { IsRequested: false } rollback && rollback.At >= finishedAt);
+        var undone = context.Tx.State.ServicesOf(deployment.Stack).FirstOrDefault(s => (deployment.Service is null || s.Name == deployment.Service) && s.Rollback is { IsRequested: false, CausedBy: null } rollback && rollback.At >= finishedAt);
         if (undone is not null)
-            Finish(context, deployment with { Services = [.. deployment.Services.Select(s => s.Service == undone.Name ? s with { State = DeploymentState.Failed } : s)] }, DeploymentState.Failed, $"{undone.Rollback!.Reason} The update was rolled back.");
+            Finish(context, deployment with { Services = [.. deployment.Services.Select(s => s.Service == undone.Name ? s with { State = DeploymentState.Failed } : s)] }, DeploymentState.Failed, $"{undone.Rollback!.Reason} {DeploymentRelease.RolledBack}");
     }
 
     private static IEnumerable<Deployment> TooOld(ReconcileContext context, string stack, List<Deployment> deployments)
@@ -74,7 +68,8 @@ internal static class DeploymentProgressRecorder
             return;
 
         var services = ServicesOf(state, deployment);
-        var progress = services.Select(s => ProgressOf(context, s, deployment)).ToList();
+        var release = DeploymentRelease.Find(state, deployment);
+        var progress = services.Select(s => DeploymentRelease.Adjust(state, release, s, ProgressOf(context, s, deployment))).ToList();
         if (deployment.Kind == DeploymentTrigger.Remove && deployment.Service is null && stack is not null && services.Count == 0)
             return;
         var next = deployment with
@@ -84,9 +79,9 @@ internal static class DeploymentProgressRecorder
             Failures = TaskOutcomeCollector.FailuresOf(state, services, deployment),
             EngineWarnings = [.. EngineWarningCollector.Of(state, services, deployment)],
         };
-        if (progress.FirstOrDefault(p => p.State == DeploymentState.Failed) is { } failed)
-            Finish(context, next, DeploymentState.Failed, failed.Blocked ?? $"{failed.Service} failed.");
-        else if (progress.All(p => p.State == DeploymentState.Succeeded))
+        if (DeploymentRelease.FindFailure(state, release, next) is { } failure)
+            Finish(context, next, DeploymentState.Failed, failure);
+        else if (release?.Failure is null && progress.All(p => p.State == DeploymentState.Succeeded))
             Finish(context, next, DeploymentState.Succeeded, reason: null);
         else if (HasNews(deployment, next))
             context.Tx.Put(next);
@@ -113,8 +108,10 @@ internal static class DeploymentProgressRecorder
         if (service.Rollback is not { IsRequested: false } rollback || rollback.At < deployment.CreatedAt)
             return progress;
         if (progress.State == DeploymentState.Running)
-            return progress with { Blocked = $"rolling back: {rollback.Reason}" };
-        var end = progress.State == DeploymentState.Failed ? $"The rollback failed, too: {progress.Blocked}" : "The update was rolled back.";
+            return progress with { Blocked = rollback.CausedBy is { } other ? $"rolling back, because {other} failed" : $"rolling back: {rollback.Reason}" };
+        if (rollback.CausedBy is { } cause && progress.State != DeploymentState.Failed)
+            return progress with { State = DeploymentState.Failed, Blocked = $"rolled back, because {cause} failed" };
+        var end = progress.State == DeploymentState.Failed ? $"The rollback failed, too: {progress.Blocked}" : DeploymentRelease.RolledBack;
         return progress with { State = DeploymentState.Failed, Blocked = $"{rollback.Reason} {end}" };
     }
 
@@ -134,10 +131,11 @@ internal static class DeploymentProgressRecorder
 
         // A lost task may still be running, but nobody can stop it until its node returns: the deployment does not wait for that.
         var leaving = tasks.Count(t => !t.IsOver && (IsLeaving(service, t) || misplaced.Contains(t.Id)));
-        var progress = new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted(context, service), Done(context, service, current))
+        var failures = DeploymentFailures.Find(context, service, deployment, current);
+        var progress = new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted(context, service), Done(context, service, current, failures))
         {
             Old = tasks.Count(t => t.Revision != service.Revision && !t.IsOver),
-            Failures = FailuresSince(deployment, current),
+            Failures = failures.Count,
         };
         if (service.IsRemoved)
             return progress with { Blocked = leaving > 0 ? $"stopping {leaving} {(leaving == 1 ? "task" : "tasks")}" : null };
@@ -147,18 +145,17 @@ internal static class DeploymentProgressRecorder
             return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
         return progress.Done >= progress.Wanted && leaving == 0 && IsThrough(context, service)
             ? progress with { State = DeploymentState.Succeeded }
-            : Pending(context, service, current, misplaced, progress);
+            : Pending(context, service, current, misplaced, progress, failures);
     }
 
     private static bool IsThrough(ReconcileContext context, Service service) =>
-        HasItsPorts(context, service) && !RolloutProgressLimit.HasStepsLeft(service, service.Rollout);
+        HasItsPorts(context, service) && (service.WantedReplicas == 0 || !RolloutProgressLimit.HasStepsLeft(service, service.Rollout));
 
-    private static int FailuresSince(Deployment deployment, List<ServiceTask> current) => current.Count(t => t.CreatedAt >= deployment.CreatedAt && t.HasFailed);
-
-    private static ServiceDeploymentProgress Pending(ReconcileContext context, Service service, List<ServiceTask> current, IReadOnlySet<TaskId> misplaced, ServiceDeploymentProgress progress) =>
+    private static ServiceDeploymentProgress Pending(
+        ReconcileContext context, Service service, List<ServiceTask> current, IReadOnlySet<TaskId> misplaced, ServiceDeploymentProgress progress, DeploymentFailures failures) =>
         Stranded(context, service, current.Where(t => misplaced.Contains(t.Id))) is { } stranded
             ? progress with { State = DeploymentState.Failed, Blocked = stranded }
-            : Unfinished(context, service, current, progress);
+            : Unfinished(context, service, current, progress, failures);
 
     // The old tasks of a blue-green release stay for a while after the switch, which is what the deployment is about.
     private static bool IsLeaving(Service service, ServiceTask task) =>
@@ -171,10 +168,11 @@ internal static class DeploymentProgressRecorder
         .Select(pair => $"{pair.Task.Name} is still running on node {context.Tx.State.Find(pair.Task.NodeId!.Value)?.Name}, which its placement rules no longer allow, and cannot be moved: {pair.Next!.Observed.Reason}")
         .FirstOrDefault();
 
-    private static ServiceDeploymentProgress Unfinished(ReconcileContext context, Service service, List<ServiceTask> current, ServiceDeploymentProgress progress)
+    private static ServiceDeploymentProgress Unfinished(
+        ReconcileContext context, Service service, List<ServiceTask> current, ServiceDeploymentProgress progress, DeploymentFailures failures)
     {
         var lastFailure = current.Where(t => t.HasFailed).MaxBy(t => t.CreatedAt);
-        if (progress.Failures >= FailuresAllowed || current.Any(t => t is { IsLive: true, IsCrashLooping: true }))
+        if (failures.Count >= StartupFailureJudge.FailuresAllowed || current.Exists(failures.IsCrashLoop))
             return progress with { State = DeploymentState.Failed, Blocked = lastFailure is null ? null : context.FailureOf(lastFailure) };
         return RestartDecision.GivenUp(context.Tx.State, service, context.Now) is { } final
             ? progress with { State = DeploymentState.Failed, Blocked = context.FailureOf(final) }
@@ -197,8 +195,8 @@ internal static class DeploymentProgressRecorder
         return ConflictingPortDetector.ReasonOf(context.Tx.State, service) is null;
     }
 
-    private static int Done(ReconcileContext context, Service service, List<ServiceTask> current) =>
-        current.Where(t => IsDone(context, service, t)).Select(t => (t.Slot, t.Slot == 0 ? t.NodeId : null)).Distinct().Count();
+    private static int Done(ReconcileContext context, Service service, List<ServiceTask> current, DeploymentFailures failures) =>
+        current.Where(t => IsDone(context, service, t, failures)).Select(t => (t.Slot, t.Slot == 0 ? t.NodeId : null)).Distinct().Count();
 
     private static int Wanted(ReconcileContext context, Service service) =>
         service.Spec.Mode == ServiceMode.Global ? WantedNodes(context, service) : service.WantedReplicas;
@@ -213,14 +211,14 @@ internal static class DeploymentProgressRecorder
         return nodes == 0 && context.MissingNodeOf(service) is not null ? 1 : nodes;
     }
 
-    private static bool IsDone(ReconcileContext context, Service service, ServiceTask task)
+    private static bool IsDone(ReconcileContext context, Service service, ServiceTask task, DeploymentFailures failures)
     {
         if (task.State == TaskState.Complete)
-            return task.HasCompleted && service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
+            return task is { HasCompleted: true, IsStopRequested: false } && service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
 
         // Who writes a monitor wants every task watched that long, also a healthy one.
-        var doneAt = service.UpdatePolicy.Monitor is { } monitor && task.IsInService ? task.InServiceSince + monitor : task.StableAt(TaskStabilityCheck.StableFor);
-        if (task.IsCrashLooping || doneAt is not { } stableAt)
+        var doneAt = service.UpdatePolicy.Monitor is { } monitor && task.IsInService ? task.InServiceSince + monitor : task.StableAt(failures.GetProofTime(task));
+        if (failures.IsCrashLoop(task) || doneAt is not { } stableAt)
             return false;
         if (stableAt <= context.Now)
             return RolloutReconciler.IsReachable(context, service, task);
@@ -250,7 +248,9 @@ internal static class DeploymentProgressRecorder
 
     private static void Finish(ReconcileContext context, Deployment deployment, DeploymentState state, string? reason)
     {
-        var finished = deployment with { State = state, Reason = reason, FinishedAt = context.Now, AllowedActions = [] };
+        var kept = state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];
+        reason = DeploymentRelease.AppendKeptChanges(reason, kept);
+        var finished = deployment with { State = state, Reason = reason, FinishedAt = context.Now, AllowedActions = [], KeptChanges = kept };
         context.Tx.Put(TaskOutcomeCollector.WithOutcomes(context.Tx.State, ServicesOf(context.Tx.State, deployment), finished));
         var word = state.ToString().ToLowerInvariant();
         context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.Ended(state), $"Deployment {deployment.Id.Value.Shown} of {deployment.Stack} {word}{(reason is null ? "." : $": {reason}")}")

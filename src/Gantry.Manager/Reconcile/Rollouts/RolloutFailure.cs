@@ -1,6 +1,5 @@
 using Gantry.Manager.State;
 using Gantry.Model.Events;
-using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -16,9 +15,10 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         var policy = service.UpdatePolicy;
         if (service.FailureAction == UpdateFailureAction.Continue)
             return null;
-        if (FailedJobOf(context, service) is { } job)
-            return new RolloutFailure(slots.SelectMany(s => s.Tasks).Last(t => t.IsLive), job);
-        var failed = slots.Select(s => FailureIn(service, s)).OfType<ServiceTask>().ToList();
+        if (FailedJobOf(context, service) is { } job && slots.SelectMany(s => s.Tasks).LastOrDefault(t => t.IsLive) is { } waiting)
+            return new RolloutFailure(waiting, job);
+        var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
+        var failed = slots.Select(s => FailureIn(service, s, judge)).OfType<ServiceTask>().ToList();
         return failed.Count > policy.MaxFailureRatio * slots.Count ? new RolloutFailure(failed[0], context.FailureOf(failed[0])) : Stuck(context, service, slots, rollout);
     }
 
@@ -30,12 +30,12 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
                 where dependency is { Condition: DependencyCondition.CompletedSuccessfully, Required: true }
                 let job = state.FindService(service.Stack, dependency.Service)
                 where job is { IsRemoved: false, Spec.Mode.IsJob: true }
-                let run = JobRunQueries.Deciding(state, job)
-                where run is { State: JobRunState.Failed or JobRunState.Cancelled } && !JobRunQueries.IsToBeRepeated(job, run)
+                let run = JobRunQueries.FindFinalFailure(state, job)
+                where run is not null
                 select $"{job.Name} failed: {run.Reason}").FirstOrDefault();
     }
 
-    public static bool HasFailed(Service service, SlotTasks slot) => FailureIn(service, slot) is not null;
+    public static bool HasFailed(Service service, SlotTasks slot, StartupFailureJudge judge) => FailureIn(service, slot, judge) is not null;
 
     public static void Handle(ReconcileContext context, Service service, RolloutFailure failure)
     {
@@ -61,8 +61,8 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
     }
 
     // Earlier failures do not count: the revision may have run before, or is being retried.
-    private static ServiceTask? FailureIn(Service service, SlotTasks slot) => slot.Tasks.FirstOrDefault(t =>
-        t.Revision == service.Revision && t.CreatedAt >= service.UpdatedAt && (t.HasFailed || HasEndedEarly(service, t)));
+    private static ServiceTask? FailureIn(Service service, SlotTasks slot, StartupFailureJudge judge) => slot.Tasks.FirstOrDefault(t =>
+        t.Revision == service.Revision && t.CreatedAt >= service.UpdatedAt && (t.HasFailed || HasEndedEarly(service, t)) && !judge.IsExcused(t));
 
     /// <summary>As in Swarm: what is always restarted is meant to run on, so that even a good end is a failure while it is watched.</summary>
     public static bool HasEndedEarly(Service service, ServiceTask task) =>

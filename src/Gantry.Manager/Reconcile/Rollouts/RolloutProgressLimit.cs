@@ -30,6 +30,10 @@ internal static class RolloutProgressLimit
     public static bool HasStepsLeft(Service service, Rollout? rollout) =>
         service.Release.Strategy == ReleaseStrategy.Canary && !service.IsRollingBack && rollout is { IsRollback: false } && rollout.StepsDone < service.Release.Steps.Count;
 
+    /// <summary>How many of the slots run the new version at the present step of a canary: the first ones.</summary>
+    public static int CountCanaries(Service service, Rollout rollout, int slots) =>
+        Math.Max(1, ((slots * service.Release.Steps[rollout.StepsDone].Percent) + All - 1) / All);
+
     /// <summary>Whether an old task may stop although its replacement works.</summary>
     public static bool MayStopOld(ReconcileContext context, Service service)
     {
@@ -46,6 +50,7 @@ internal static class RolloutProgressLimit
     /// <returns>What the update waits for, for people; null while it goes on by itself within moments.</returns>
     public static string? Waiting(Service service) => service.Rollout switch
     {
+        _ when service.WantedReplicas == 0 => null,
         { IsPaused: true } => $"paused; to continue: gantry deployment resume {service.Stack}",
         { StepReachedAt: not null, StepsDone: var done } when HasStepsLeft(service, service.Rollout) =>
             service.Release.Steps[done] is { Pause: { } pause, Percent: var share }
@@ -61,7 +66,7 @@ internal static class RolloutProgressLimit
     private static List<SlotTasks> Canary(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
     {
         var step = service.Release.Steps[rollout.StepsDone];
-        var canaries = slots.Take(Math.Max(1, ((slots.Count * step.Percent) + All - 1) / All)).ToList();
+        var canaries = slots.Take(CountCanaries(service, rollout, slots.Count)).ToList();
         if (rollout.StepReachedAt is null)
         {
             if (canaries.All(slot => IsReplaced(context, service, slot)))
@@ -69,8 +74,9 @@ internal static class RolloutProgressLimit
             return canaries;
         }
 
+        // The service may have been scaled up since the step was reached.
         if (rollout.StepReachedAt + step.Pause is not { } end)
-            return [];
+            return canaries;
 
         // The pause is a window in which the canaries must stay in service. If one has not, the step has to be reached again.
         if (!canaries.All(slot => slot.Current(service.Revision) is { IsInService: true }))
@@ -84,8 +90,10 @@ internal static class RolloutProgressLimit
 
     private static void SwitchWhenReady(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
     {
-        // Without any old task in service there is nobody to wait for.
-        if (slots.All(slot => IsReplaced(context, service, slot)) || !slots.Any(slot => slot.Old(service.Revision) is { IsInService: true }))
+        // Without any old task in service, a new one that is ready is better than none.
+        var isOnlyNewServing = !slots.Any(slot => slot.Tasks.Any(t => t.IsInService && t.Revision != service.Revision))
+            && slots.Any(slot => slot.Current(service.Revision) is { IsInService: true });
+        if (isOnlyNewServing || slots.All(slot => IsReplaced(context, service, slot)))
             Put(context, service, rollout with { StepReachedAt = context.Now });
     }
 

@@ -1,4 +1,5 @@
 using Gantry.Manager.Reconcile.Restarts;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -21,7 +22,7 @@ internal static class RolloutReconciler
     /// <param name="mayStart">Whether the service has what it needs to start.</param>
     public static void Apply(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
     {
-        if (service.IsHalted || Follow(context, service, slots, mayStart) is not { Rollout: { } rollout } updated)
+        if (service.IsHalted || Follow(context, service, slots, mayStart) is not { Rollout: { } rollout } updated || slots.Count == 0)
             return;
 
         service = updated;
@@ -42,16 +43,31 @@ internal static class RolloutReconciler
             Advance(context, service, next, mayStart);
     }
 
+    /// <returns>The record of the update, which is new and not stored yet if the update begins now; null if there is none.</returns>
+    public static Rollout? FindOrBegin(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
+    {
+        if (service.Rollout?.ToRevision == service.Revision)
+            return service.Rollout;
+        return slots.Select(s => s.Old(service.Revision)).FirstOrDefault(t => t is not null) is { } old
+            ? new Rollout(FromOf(context, service, slots, old), service.Revision, context.Now) { IsRollback = service.IsRollingBack }
+            : null;
+    }
+
     /// <summary>A deploy during an update: of the old tasks in each slot, one keeps serving until the newest version does.</summary>
     /// <returns>Whether any was stopped.</returns>
     private static bool StopSuperseded(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, Rollout rollout)
     {
-        var superseded = slots.SelectMany(slot => slot.Tasks.Where(t => t.IsLive && t.Revision != service.Revision)
+        var superseded = slots.Where(slot => !IsMoving(context, service, slot)).SelectMany(slot => slot.Tasks.Where(t => t.IsLive && t.Revision != service.Revision)
             .OrderByDescending(t => t.IsInService).ThenByDescending(t => t.Revision == rollout.FromRevision).ThenByDescending(t => t.CreatedAt)
             .Skip(1)).ToList();
         superseded.ForEach(context.Stop);
         return superseded.Count > 0;
     }
+
+    /// <summary>Whether the old task of the slot is changing its node: then the slot has two for a while.</summary>
+    private static bool IsMoving(ReconcileContext context, Service service, SlotTasks slot) =>
+        slot.Tasks.Count > 1 && slot.Tasks.Any(t => t is { IsLive: true, NodeId: { } node } && t.Revision != service.Revision
+            && (t.Move is not null || context.Tx.Base.Find(node) is { Availability: NodeAvailability.Drain }));
 
     /// <summary>Begins, continues or ends the record of the update.</summary>
     /// <returns>The service as stored; without a rollout when there is nothing to update.</returns>
@@ -59,20 +75,26 @@ internal static class RolloutReconciler
     {
         // Neither the wait for another service nor a pause counts as a lack of progress.
         var rollout = RolloutOf(context, service, slots) is { } now ? now with { ProgressAt = mayStart && !now.IsPaused ? now.ProgressAt ?? context.Now : null } : null;
-        if (rollout == service.Rollout)
+
+        // After 'stack rollback' the service is what the stack's revision says, as after a deploy.
+        var rollback = rollout is null && service.Rollback is { IsRequested: true, IsOfStack: true } ? null : service.Rollback;
+        if (rollout == service.Rollout && rollback == service.Rollback)
             return service;
-        service = service with { Rollout = rollout };
+        service = service with { Rollout = rollout, Rollback = rollback };
         context.Tx.Put(service);
         return service;
     }
 
     private static Rollout? RolloutOf(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
     {
-        var known = service.Rollout?.ToRevision == service.Revision ? service.Rollout : null;
-        if (slots.Select(s => s.Old(service.Revision)).FirstOrDefault(t => t is not null) is { } old)
-            return known ?? new Rollout(FromOf(context, service, slots, old), service.Revision, context.Now) { IsRollback = service.IsRollingBack };
-        var isDone = slots.All(slot => IsProven(context, service, slot)) && (slots.Count == 0 || !RolloutProgressLimit.HasStepsLeft(service, known));
-        return isDone ? null : known;
+        if (FindOrBegin(context, service, slots) is not { } rollout || service.IsRemoved)
+            return null;
+
+        // Stopping the stack or scaling to 0 must neither promote a canary nor resume a paused update.
+        var waitsForUser = RolloutProgressLimit.HasStepsLeft(service, rollout) || (rollout.IsPaused && slots.Count == 0);
+        return waitsForUser || slots.Any(s => s.Old(service.Revision) is not null) || !slots.All(slot => IsProven(context, service, slot))
+            ? rollout
+            : null;
     }
 
     // A deploy during an update: the version from before both is the one that has proved itself, as long as it runs. After the switch
@@ -94,15 +116,16 @@ internal static class RolloutReconciler
         var most = service.Release.Strategy == ReleaseStrategy.BlueGreen ? int.MaxValue : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.MostOut(service));
         var (underWay, mayBegin) = (0, IsDelayOver(context, service, slots));
         var trusted = TrustedSlots(context, service, slots, most);
+        var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
         foreach (var (index, slot) in slots.Index().TakeWhile(_ => underWay < most && !context.Tx.IsFull))
         {
             var (next, isTrusted) = (slot.Current(service.Revision), index < trusted);
             if (slot.Old(service.Revision) is { } old)
             {
-                if ((next is null && !mayBegin) || HasReplaced(context, service, slot, old, next, mayStart, isTrusted) || IsLeftBehind(context, service, slot, next))
+                if ((next is null && !mayBegin) || HasReplaced(context, service, slot, old, next, mayStart, isTrusted) || IsLeftBehind(context, service, slot, next, judge))
                     continue;
             }
-            else if (next is null || IsSettled(context, service, next, isTrusted) || IsLeftBehind(context, service, slot, next))
+            else if (next is null || IsSettled(context, service, next, isTrusted) || IsLeftBehind(context, service, slot, next, judge))
             {
                 continue;
             }
@@ -116,8 +139,8 @@ internal static class RolloutReconciler
     /// Whether the next slots do not wait for this one: it has failed, which the file allows. An attempt for which the old task stops
     /// counts again, or all would stop at once when their common trouble is over.
     /// </summary>
-    private static bool IsLeftBehind(ReconcileContext context, Service service, SlotTasks slot, ServiceTask? next) =>
-        RolloutFailure.HasFailed(service, slot) && (next is null or { State: < TaskState.Ready } || StartFirstPolicy.StartsFirst(context.Tx.State, service, next));
+    private static bool IsLeftBehind(ReconcileContext context, Service service, SlotTasks slot, ServiceTask? next, StartupFailureJudge judge) =>
+        RolloutFailure.HasFailed(service, slot, judge) && (next is null or { State: < TaskState.Ready } || StartFirstPolicy.StartsFirst(context.Tx.State, service, next));
 
     /// <returns>True if the new task serves already, so that the next slot need not wait for this one.</returns>
     private static bool HasReplaced(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old, ServiceTask? next, bool mayStart, bool isTrusted)
@@ -129,10 +152,15 @@ internal static class RolloutReconciler
         }
 
         var mayStop = MayStop(context, service, next, mayStart);
-        if (mayStop || old.State < TaskState.Running)
+
+        // An old task that has not started is not needed, unless the new one cannot serve in its place yet.
+        if (mayStop || (old.State < TaskState.Running && mayStart && !IsServedByOld(service, old)))
             context.Stop(old);
         return mayStop && IsSettled(context, service, next, isTrusted);
     }
+
+    private static bool IsServedByOld(Service service, ServiceTask old) =>
+        service.ServingRevision == old.Revision && StartFirstPolicy.StartsFirst(service);
 
     /// <returns>
     /// How many of the first slots need not run for some time before the next ones follow: all, once a task of the new version has;

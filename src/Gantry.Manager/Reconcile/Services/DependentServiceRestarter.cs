@@ -42,9 +42,24 @@ internal static class DependentServiceRestarter
             return;
         var next = service with { DependencyRevisions = present };
         if (isRestarted)
-            context.Tx.PutRevised(next with { Generation = next.Generation + 1, HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now }, context.Now);
+            Restart(context, next);
         else
             context.Tx.Put(next);
+    }
+
+    private static void Restart(ReconcileContext context, Service service)
+    {
+        var restarted = context.Tx.PutRevised(
+            service with { Generation = service.Generation + 1, HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now },
+            context.Now);
+
+        // A restart that follows a rollback is part of it, and must not stop at canary steps.
+        var followsRollback = service.Spec.DependsOn.Any(d =>
+            d.Restart && context.Tx.State.FindService(service.Stack, d.Service) is { IsRollingBack: true, Rollback.IsOfStack: true });
+        if (!followsRollback)
+            return;
+        var rollback = service.Rollback ?? new RecordedRollback(0, "A service that it depends on was rolled back.", context.Now) { IsRequested = true, IsOfStack = true };
+        context.Tx.Put(restarted with { Rollback = rollback with { ToRevision = restarted.Revision } });
     }
 
     // Compose refuses circular dependencies, so this ends.

@@ -50,14 +50,17 @@ internal static class ServiceReconciler
         var minimum = new Lazy<DisruptionBudget>(() => new DisruptionBudget(context.Tx.State, service));
         var leaving = new TasksLeavingNode(context, service);
         var slots = new List<SlotTasks>(wanted.Count);
-        foreach (var known in wanted)
+        var versions = SlotVersionSelector.Create(context, service, wanted, mayStart);
+        foreach (var (index, known) in wanted.Index())
         {
             if (context.Tx.IsFull)
                 return;
             var slot = known;
             if (SidecarReconciler.IsOne(service) && !SidecarReconciler.Follow(context, service, known, out slot))
                 continue;
-            slots.Add(Keep(context, service, slot, mayStart, minimum, leaving));
+            slots.Add(versions?.Select(index, slot) is { } version and not SlotVersion.Current
+                ? KeepPrevious(context, service, slot, versions, version, minimum, leaving)
+                : Keep(context, service, slot, mayStart, minimum, leaving));
         }
 
         RolloutReconciler.Apply(context, service, slots, mayStart);
@@ -88,6 +91,35 @@ internal static class ServiceReconciler
             slot = slot.In(context, service.Id);
         return Fill(context, service, slot, mayStart) is { } made ? slot.With(made) : slot;
     }
+
+    /// <summary>Keeps a task of the previous version in the slot, by that version's rules.</summary>
+    private static SlotTasks KeepPrevious(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        SlotVersionSelector versions,
+        SlotVersion version,
+        Lazy<DisruptionBudget> minimum,
+        TasksLeavingNode leaving)
+    {
+        var isShared = version is SlotVersion.Both or SlotVersion.Returning && StartFirstPolicy.StartsFirst(service);
+        if (slot.Current(service.Revision) is { } next)
+        {
+            if (leaving.IsOnDrained(next) || (version == SlotVersion.Returning && MayReturn(service, slot, next, minimum)))
+                context.Stop(next);
+            else if (!StopIfHarmful(context, next, leaving) && version == SlotVersion.Both)
+                StartIfWaiting(context, service, slot, next, leaving);
+        }
+
+        var isFree = isShared || slot.Tasks.Where(t => t.Revision == service.Revision).All(t => t.IsOver || t.Desired == DesiredTaskState.Ready);
+        var previous = slot with { Tasks = [.. slot.Tasks.Where(t => t.Revision != service.Revision)] };
+        Keep(context, versions.Previous, previous, versions.MayStartPrevious && isFree, minimum, leaving);
+        return slot.In(context, service.Id);
+    }
+
+    /// <summary>Whether a canary that has become surplus may make way for the previous version now.</summary>
+    private static bool MayReturn(Service service, SlotTasks slot, ServiceTask canary, Lazy<DisruptionBudget> minimum) =>
+        StartFirstPolicy.StartsFirst(service) ? slot.Old(service.Revision) is { IsInService: true } : minimum.Value.LetsStop(canary);
 
     /// <summary>Stops unhealthy tasks, and starts waiting ones that may start.</summary>
     private static bool Tend(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, TasksLeavingNode leaving)

@@ -1,3 +1,4 @@
+using Gantry.Manager.Reconcile.Releases;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -24,6 +25,12 @@ internal static class StackReconciler
             return TakeDown(context, stack);
         if (stack.Revision == stack.AppliedRevision || context.Tx.State.FindStackRevision(name, stack.Revision) is not { } revision)
             return StopOrStart(context, stack);
+
+        if (stack.Release?.Revision != revision.Number)
+        {
+            stack = ReleasePlanner.Begin(context.Tx.State, stack, revision, context.Now);
+            context.Tx.Put(stack);
+        }
 
         var touched = DeriveServices(context, stack, revision);
         if (context.Tx.IsFull)
@@ -79,11 +86,14 @@ internal static class StackReconciler
     private static List<ServiceId> DeriveServices(ReconcileContext context, Stack stack, StackRevision revision)
     {
         var touched = new List<ServiceId>();
+        var awaited = OneTimeJobs.FindAwaited(revision.Services);
         foreach (var spec in revision.Services)
         {
             if (context.Tx.IsFull)
                 return touched;
-            touched.Add(DeriveService(context, stack, spec, revision.CreatedAt));
+            touched.Add(revision.RollbackTo is null
+                ? DeriveService(context, stack, spec, revision.CreatedAt).Id
+                : RollBackService(context, stack, spec, revision, OneTimeJobs.Contains(spec, awaited)));
         }
 
         if (!revision.Prune)
@@ -100,11 +110,36 @@ internal static class StackReconciler
         return touched;
     }
 
+    /// <summary>Derives a service for <c>stack rollback</c>: its update is a rollback, and its one-time work is skipped.</summary>
+    private static ServiceId RollBackService(ReconcileContext context, Stack stack, ServiceSpec spec, StackRevision revision, bool isOneTime)
+    {
+        var before = context.Tx.State.FindService(stack.Name, spec.Name);
+        if (before?.Rollback is { IsOfStack: true, IsRequested: true } done && done.At == revision.CreatedAt)
+            return before.Id;
+
+        var service = DeriveService(context, stack, spec, revision.CreatedAt);
+        if (before is not null && !spec.Mode.IsJob && !isOneTime)
+        {
+            var rollback = new RecordedRollback(service.Revision, $"{revision.CreatedBy} rolled the stack back.", revision.CreatedAt)
+            {
+                IsRequested = true,
+                IsOfStack = true,
+                AwaitsJobs = revision.RunsJobs,
+            };
+            context.Tx.Put(service with { Rollback = rollback, Rollout = before.CreateRolloutBackTo(service.Revision, context.Now) });
+        }
+
+        if (isOneTime)
+            OneTimeJobSkipper.Restore(context, service, revision.RunsJobs, isChanged: before?.Revision != service.Revision);
+        return service.Id;
+    }
+
+    /// <summary>Creates the service, or gives it this spec.</summary>
     /// <param name="deployedAt">
     /// Not the current time: a stack that needs several transactions runs this for all services in each of them, and a
     /// service that is done must not change again.
     /// </param>
-    private static ServiceId DeriveService(ReconcileContext context, Stack stack, ServiceSpec spec, DateTimeOffset deployedAt)
+    public static Service DeriveService(ReconcileContext context, Stack stack, ServiceSpec spec, DateTimeOffset deployedAt)
     {
         var tx = context.Tx;
         if (tx.State.FindService(stack.Name, spec.Name) is not { } service)
@@ -114,7 +149,7 @@ internal static class StackReconciler
         }
 
         // A deploy is a fresh start: it applies the file's values, starts stopped services and retries halted updates.
-        tx.PutRevised(
+        return tx.PutRevised(
             service with
             {
                 FileSpec = spec,
@@ -128,7 +163,6 @@ internal static class StackReconciler
                 AffinityChangedAt = service.Revision > 0 && !HasSameNeighbours(service.FileSpec.Placement, spec.Placement) ? deployedAt : service.AffinityChangedAt,
             },
             context.Now);
-        return service.Id;
     }
 
     private static bool HasSameNeighbours(Placement before, Placement after) =>
@@ -137,19 +171,23 @@ internal static class StackReconciler
     private static void DeriveNetworks(Transaction tx, string stack, IReadOnlyList<NetworkSpec> specs)
     {
         foreach (var spec in specs.TakeWhile(_ => !tx.IsFull))
-        {
-            var known = tx.State.FindNetwork(spec.Name);
-
-            // A network of another stack that this one shares keeps its owner's spec.
-            if (spec.External && known is { Stack: { } owner } && owner != stack)
-                continue;
-            var network = new Network(spec.External ? null : stack, spec, new Dictionary<NodeId, string>());
-            tx.Put(known is null ? network : WithAddressesOf(known, network));
-        }
+            DeriveNetwork(tx, stack, spec);
 
         var named = specs.Select(s => s.Name).ToHashSet();
         foreach (var gone in tx.State.NetworksOf(stack).Where(n => !named.Contains(n.Name)).ToList().TakeWhile(_ => !tx.IsFull))
             tx.Put(gone with { IsRemoved = true });
+    }
+
+    /// <summary>Creates the network, or gives it this spec.</summary>
+    public static void DeriveNetwork(Transaction tx, string stack, NetworkSpec spec)
+    {
+        var known = tx.State.FindNetwork(spec.Name);
+
+        // A network of another stack that this one shares keeps its owner's spec.
+        if (spec.External && known is { Stack: { } owner } && owner != stack)
+            return;
+        var network = new Network(spec.External ? null : stack, spec, new Dictionary<NodeId, string>());
+        tx.Put(known is null ? network : WithAddressesOf(known, network));
     }
 
     private static Network WithAddressesOf(Network known, Network network) => network with

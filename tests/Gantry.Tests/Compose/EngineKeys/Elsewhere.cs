@@ -51,6 +51,7 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("services.*.x-gantry.release.drain", "as the task stops", "ReleaseHookTests.cs"),
         new("services.*.x-gantry.release.pre_deploy", Updated, "ReleaseHookTests.cs"),
         new("services.*.x-gantry.release.progress_deadline", Updated, "BadReleaseTests.cs"),
+        new("services.*.x-gantry.release.rollback", "as an update is rolled back", "StackReleaseTests.cs"),
         new("services.*.x-gantry.release", Updated, "ReleaseStrategyTests.cs"),
         new("services.*.volumes[].consistency", "in a warning", "ContainerKeyTests.cs"),
         new("services.*.blkio_config.weight", "in the call to the engine, which leaves it out on kernels since 5.0", "ContainerBodyRows.cs"),

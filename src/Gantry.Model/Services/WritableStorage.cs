@@ -1,0 +1,16 @@
+namespace Gantry.Model.Services;
+
+/// <summary>Where containers keep data that outlives them.</summary>
+public static class WritableStorage
+{
+    /// <summary>The named volumes and host folders that the container can write to.</summary>
+    public static IEnumerable<string> GetAll(ContainerSpec container) => container.Mounts
+        .Where(m => m is { ReadOnly: false, Type: MountType.Volume or MountType.Bind })
+        .Select(m => m.Source).OfType<string>();
+
+    /// <returns>Storage whose data the new image may have converted; null if going back is no downgrade of any.</returns>
+    public static string? FindUpgraded(ContainerSpec? previous, ContainerSpec current) =>
+        (previous?.Image, previous?.ImageDigest, previous?.BuiltImage) == (current.Image, current.ImageDigest, current.BuiltImage)
+            ? null
+            : GetAll(current).FirstOrDefault();
+}

@@ -1,0 +1,69 @@
+using Gantry.ClusterTests.Testing;
+
+namespace Gantry.ClusterTests.Operations;
+
+/// <summary>A release of several services waits and goes back as a whole, on a real engine.</summary>
+public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
+{
+    private readonly StackProject _project = new(shared.Process, "whole");
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
+
+    public ValueTask DisposeAsync() => _project.DisposeAsync();
+
+    [Fact]
+    public async Task A_failed_migration_leaves_the_other_services_old_unless_the_rollback_is_kept_to_one_service()
+    {
+        (await _project.DeployAsync(Compose(1))).Expect(0);
+
+        (await _project.DeployAsync(Compose(0))).Expect(4);
+        Assert.Equal(["1 app1", "1 worker1"], (await _project.RunningAsync(Ct)).Order());
+
+        var alone = (await _project.DeployAsync(Compose(0, "rollback: service"))).Expect(4);
+        Assert.EndsWith("Not rolled back: worker.", alone.Errors.TrimEnd(), StringComparison.Ordinal);
+        await RunsAsync("1 app1", "1 worker0");
+    }
+
+    [Fact]
+    public async Task A_stack_goes_back_without_the_old_migration_that_refuses_the_newer_schema()
+    {
+        (await _project.DeployAsync(Compose(1))).Expect(0);
+        (await _project.DeployAsync(Compose(2))).Expect(0);
+
+        (await _project.RunAsync("stack", "rollback", _project.Name, "--run-jobs")).Expect(4);
+        await RunsAsync("1 app2", "1 worker2");
+
+        (await _project.RunAsync("stack", "rollback", _project.Name, "1")).Expect(0);
+        await RunsAsync("1 app1", "1 worker1");
+    }
+
+    private Task<TimeSpan> RunsAsync(params string[] expected) => shared.Process.UntilAsync(
+        async token => (await _project.RunningAsync(token)).Order().SequenceEqual(expected),
+        Eventually.Patience,
+        $"these run: {string.Join(", ", expected)}",
+        Ct);
+
+    /// <param name="version">The migration refuses a schema that is newer than this.</param>
+    private static string Compose(int version, string release = "") => $$$"""
+        x-box: &box
+          image: busybox:1.36
+          command: sleep infinity
+          stop_signal: SIGKILL
+          healthcheck: {test: "true", interval: 500ms, timeout: 30s}
+        services:
+          app:
+            <<: *box
+            environment: {VERSION: app{{{version}}}}
+            volumes: [schema:/s]
+            x-gantry:
+              release:
+                pre_deploy: [sh, -c, "[ $$(cat /s/v || echo 0) -le {{{version}}} ] && echo {{{version}}} >/s/v"]
+                {{{release}}}
+          worker:
+            <<: *box
+            environment: {VERSION: worker{{{version}}}}
+        volumes: {schema: {}}
+        """;
+}
