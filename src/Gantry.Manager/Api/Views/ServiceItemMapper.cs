@@ -86,7 +86,7 @@ internal static class ServiceItemMapper
         if (progress?.Blocked is { } blocked)
             return blocked;
         var stuck = state.TasksOf(service.Id).FirstOrDefault(t => t.WantsNode);
-        return stuck is null ? null : $"{stuck.Name}: {stuck.Observed.Message}";
+        return stuck is null ? null : $"{stuck.Name}: {TaskItemMapper.GetStatus(stuck).Message}";
     }
 }
 

@@ -31,7 +31,7 @@ internal static class TaskItemMapper
             task.RestartCount,
             service is null || task.IsOver ? [] : ServiceItemMapper.PortsOf(service, service.Spec),
             task.CreatedAt,
-            IsRestarting(task) ? task.Observed with { Message = $"Restarts at {task.NotBefore:HH:mm:ss} UTC." } : task.Observed)
+            GetStatus(task))
         {
             RestartsAt = IsRestarting(task) ? task.NotBefore : null,
             Overrides = task.IsLive && service is { Overrides.IsEmpty: false } ? [.. ServiceOverrideFormatter.Of(service)] : [],
@@ -39,6 +39,10 @@ internal static class TaskItemMapper
             NodeProblem = NodeLossTracker.UnheardOn(state, task)?.Problem,
         };
     }
+
+    /// <summary>The observed status as people see it: a task between two attempts waits for a time, not for a node.</summary>
+    public static ObservedTaskStatus GetStatus(ServiceTask task) =>
+        IsRestarting(task) ? task.Observed with { Message = $"Restarts at {task.NotBefore:HH:mm:ss} UTC." } : task.Observed;
 
     private static bool IsRestarting(ServiceTask task) =>
         task is { NodeId: null, NotBefore: not null } && task.Observed.Message == TaskStatusMessages.NoNodeYet;

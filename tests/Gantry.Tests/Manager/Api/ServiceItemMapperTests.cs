@@ -56,6 +56,7 @@ public sealed class ServiceItemMapperTests
         _tx.Put(task);
 
         Assert.Equal("Restarts at 12:30:05 UTC.", TaskItemMapper.Of(_tx.State, task).Observed.Message);
+        Assert.Equal("shop_web.1: Restarts at 12:30:05 UTC.", ServiceItemMapper.Of(_tx.State, web).Blocked);
     }
 
     [Fact]
