@@ -90,7 +90,7 @@ internal static class ImageVolumeNetworkMapper
         state.Registries.Select(r => new RegistryItem(r.Host, r.Username, r.UpdatedAt));
 
     private static ILookup<string, string> UsersBy(Snapshot state, Func<ServiceSpec, IEnumerable<string>> used) =>
-        state.Services.Where(s => !s.IsRemoved)
+        state.Services.Where(s => !s.IsRemoved && !JobRunQueries.IsFinishedCommand(state, s))
             .SelectMany(s => used(s.Spec).Distinct().Select(name => (name, s.FullName)))
             .OrderBy(u => u.FullName, StringComparer.Ordinal)
             .ToLookup(u => u.name, u => u.FullName);

@@ -12,7 +12,7 @@ internal sealed record TaskFilter(string? Stack, ServiceId? Service, NodeId? Nod
     public IEnumerable<ServiceTask> In(Snapshot state) =>
         from service in ServicesIn(state).OrderBy(s => s.FullName, StringComparer.Ordinal)
         from task in TasksOf(state, service)
-        where Concerns(task)
+        where Concerns(task) && !IsEndedCommand(service, task)
         select task;
 
     public bool Concerns(ServiceTask task) =>
@@ -21,11 +21,15 @@ internal sealed record TaskFilter(string? Stack, ServiceId? Service, NodeId? Nod
         (Node is null || task.NodeId == Node);
 
     public bool Shows(Snapshot state, ServiceTask task) =>
-        Concerns(task) && (History == EndedTaskInclusionMode.All || (state.Find(task.ServiceId) is { } service && Shows(ServiceSlotIndex.Of(state, service), task)));
+        Concerns(task) && (History == EndedTaskInclusionMode.All || (state.Find(task.ServiceId) is { } service && !IsEndedCommand(service, task) && Shows(ServiceSlotIndex.Of(state, service), task)));
 
     /// <summary>The ids of list items that a changed task affects: a new task of a slot replaces the one that was shown for it.</summary>
     public IEnumerable<TaskId> Affected(Snapshot state, ServiceTask task) =>
         History == EndedTaskInclusionMode.All || state.Find(task.ServiceId) is not { } service ? [task.Id] : ServiceSlotIndex.Of(state, service).InSlotOf(task).Append(task.Id);
+
+    // The task of 'gantry run' has no slot that would be refilled. It is listed with all tasks, or when asked for by name.
+    private bool IsEndedCommand(Service service, ServiceTask task) =>
+        Service is null && History != EndedTaskInclusionMode.All && service.OneOffOf is not null && task.HasEnded;
 
     private IEnumerable<ServiceTask> TasksOf(Snapshot state, Service service) => History switch
     {

@@ -39,9 +39,10 @@ internal static class WatchableLists
 
     /// <param name="stack">Null: all.</param>
     public static WatchableList<ServiceItem> Services(string? stack) => new(
-        state => (stack is null ? state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal) : state.ServicesOf(stack)).Select(s => ServiceItemMapper.Of(state, s)),
+        state => (stack is null ? state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal) : state.ServicesOf(stack))
+            .Where(s => !JobRunQueries.IsFinishedCommand(state, s)).Select(s => ServiceItemMapper.Of(state, s)),
         item => item.Id.ToString(),
-        (state, id) => state.Find(ServiceId.Parse(id)) is { } service ? ServiceItemMapper.Of(state, service) : null,
+        (state, id) => state.Find(ServiceId.Parse(id)) is { } service && !JobRunQueries.IsFinishedCommand(state, service) ? ServiceItemMapper.Of(state, service) : null,
         (state, change) => change switch
         {
             ObjectChange.Of<Service> { Latest: var service } when Is(service.Stack, stack) => [service.Id.ToString()],
@@ -136,9 +137,10 @@ internal static class WatchableLists
         ImageVolumeNetworkMapper.Volumes,
         item => item.Name,
         (state, name) => ImageVolumeNetworkMapper.Volumes(state).FirstOrDefault(v => v.Name == name),
-        (_, change) => change switch
+        (state, change) => change switch
         {
             ObjectChange.Of<Model.Volumes.Volume> { Latest: var volume } => [volume.Name],
+            ObjectChange.Of<JobRun> { Latest: { HasFinished: true } run } => MountedBy(state.Find(run.ServiceId)),
             ObjectChange.Of<Service> service => MountedBy(service.Old).Union(MountedBy(service.New)),
             ObjectChange.Of<Node> node when !ReferenceEquals(node.Old?.MadeVolumes, node.New?.MadeVolumes) =>
                 (node.Old?.MadeVolumes ?? []).Concat(node.New?.MadeVolumes ?? []).Select(v => v.Name).Distinct(),
