@@ -3,6 +3,7 @@ using Gantry.Client;
 using Gantry.Compose;
 using Gantry.Manager.Control;
 using Gantry.Model.Api;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Output;
 
@@ -23,7 +24,7 @@ internal sealed class OfflineComposeReader(CommandContext session, StackFileOpti
         foreach (var refusal in refusals)
             session.Printer.Note($"A deploy would be rejected: {TerminalTextSanitizer.Of(refusal)}");
         if (!session.Get(session.Common.Silent))
-            session.Printer.Line($"Stack {accepted.Stack.Name}: {Count(accepted.Stack.Services.Count, "service")}, {Verdict(accepted, refusals.Count > 0)}.");
+            session.Printer.Line($"Stack {accepted.Stack.Name}: {Count(accepted.Stack.Services.Count(s => !PreDeployJob.Matches(s)), "service")}, {Verdict(accepted, refusals.Count > 0)}.");
         return ExitCode.Ok;
     }
 

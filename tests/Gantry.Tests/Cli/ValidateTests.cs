@@ -27,6 +27,14 @@ public sealed class ValidateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_pre_deploy_command_is_not_counted_as_a_service()
+    {
+        _project.Write("compose.yaml", "name: shop\nservices: {web: {image: x, x-gantry: {release: {pre_deploy: ./migrate}}}}\n");
+
+        Assert.StartsWith("Stack shop: 1 service,", (await RunAsync("validate")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Strict_makes_errors_of_warnings()
     {
         _project.Write("compose.yaml", "name: shop\nversion: '3'\nservices: {web: {image: x}}\n");
