@@ -1,5 +1,6 @@
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
 using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Operations;
@@ -86,7 +87,13 @@ public sealed class NodeAddTests
         // Of a build for development not the many files are copied but the way to them.
         var binary = Path.Combine(ssh.Home, "gantry");
         await File.WriteAllTextAsync(binary, $"#!/bin/sh\nexec {GantryBinary.Path} \"$@\"\n", ct);
-        var command = new GantryCommand(cluster.Server.Folder) { Host = cluster.ServerMachine.Network };
+
+        // ssh finds the user's settings and known hosts by the password database, not by HOME.
+        var (tools, config) = (Directory.CreateDirectory(Path.Combine(ssh.Home, "client")).FullName, Path.Combine(ssh.Home, "ssh_config"));
+        await File.WriteAllTextAsync(config, "UserKnownHostsFile /dev/null\nIdentityAgent none\n", ct);
+        await File.WriteAllTextAsync(Path.Combine(tools, "ssh"), $"#!/bin/sh\nexec /usr/bin/ssh -F {config} \"$@\"\n", ct);
+        await HostTool.RunAsync(ct, "chmod", "+x", Path.Combine(tools, "ssh"));
+        var command = new GantryCommand(cluster.Server.Folder) { Host = cluster.ServerMachine.Network, ["PATH"] = $"{tools}:{Environment.GetEnvironmentVariable("PATH")}" };
         string[] own = arguments.Contains("--binary") ? [] : ["--binary", binary];
         return await command.RunAsync(ct, ["--host", $"unix://{cluster.Server.SocketPath}", "node", "add", "root@10.99.0.2", "--identity", ssh.Identity, .. own, .. arguments]);
     }
