@@ -36,6 +36,8 @@ test_packages=(
   openssh-client=ssh
   shellcheck              # what is run on them
   faketime                # a server that was off at night
+  attr=getfattr           # what survives the move of a volume
+  acl=setfacl
   procps=ps
   systemd=systemd-analyze # checks the unit file; booting it is not needed
   util-linux=nsenter

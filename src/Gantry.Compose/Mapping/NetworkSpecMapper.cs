@@ -69,7 +69,7 @@ internal static class VolumeSpecMapper
             ["driver_opts"] = static (d, v) => d.Value = d.Value with { Options = v.Texts() },
             ["external"] = static (d, v) => d.Value = d.Value with { External = v.Bool() ?? false },
             ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
-            ["name"] = static (d, v) => d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
+            ["name"] = static (d, v) => d.Value = d.Value with { Name = VolumeNameMapper.Read(v) ?? d.Value.Name },
         });
 
     /// <summary>

@@ -186,7 +186,7 @@ internal static class SwarmTemplateValidator
     {
         var isTemplate = SwarmPlaceholderExpander.FirstUnknown(text) is not null || SwarmPlaceholderExpander.Fields.Any(f => SwarmPlaceholderExpander.Holds(text, f)) || SwarmPlaceholderExpander.LabelsIn(text).Count > 0;
         if (isTemplate)
-            value.Error("unsupported_template", $"{value.Path} contains the template {value.Shown}, but a volume must have the same name for all tasks.", "Use a bind mount, whose path can contain templates, or a volume with a fixed name: each node has its own volume with this name.");
+            value.Error("unsupported_template", $"{value.Path} contains the template {value.Shown}, which is not supported there.", "For one volume for each replica, declare it under the top-level `volumes` with a name such as \"data-{{.Task.Slot}}\". That name can also contain {{.Service.Name}} and labels of the service.");
         return isTemplate;
     }
 

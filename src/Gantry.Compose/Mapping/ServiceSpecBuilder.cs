@@ -125,9 +125,12 @@ internal sealed class ServiceSpecBuilder(
         return [.. draft.Mounts.Select(m => m.Mount).Concat(taken.Where(m => targets.Add(m.Target))).Select(WithLabels)];
     }
 
-    private Mount WithLabels(Mount mount) => mount is { Type: MountType.Bind, Source: { } source }
-        ? mount with { Source = SwarmTemplateValidator.FillLabels(source, draft, $"{draft.Value.Path}.volumes") }
-        : mount;
+    private Mount WithLabels(Mount mount) => mount switch
+    {
+        { Type: MountType.Bind, Source: { } source } => mount with { Source = SwarmTemplateValidator.FillLabels(source, draft, $"{draft.Value.Path}.volumes") },
+        { Type: MountType.Volume, Source: { } source } => mount with { Source = VolumeNameMapper.Expand(source, draft) },
+        _ => mount,
+    };
 
     // The service's own mounts take precedence, then those of the last service in the list. Cycles are reported as
     // cycles of depends_on.

@@ -38,7 +38,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         BuildDependencyCheck.Check(active, log);
         new LinkAliasValidator(services, log).Run(active);
         WarnOfUnused(top, scope, all.Values);
-        return new StackSpec(stackName, services, UsedNetworks(scope, services), UsedVolumes(scope, services))
+        return new StackSpec(stackName, services, UsedNetworks(scope, services), UsedVolumes(scope, services, active.Values))
         {
             Secrets = Used(scope.DeclaredSecrets.Values, s => s.Name, SecretsOf(services)),
             Configs = Used(scope.DeclaredConfigs.Values, c => c.Name, services.SelectMany(s => s.Container.Configs).Select(c => c.Source)),
@@ -119,10 +119,10 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         return [.. scope.Networks.Values.Concat(implied).Where(n => used.Contains(n.Name)).DistinctBy(n => n.Name).OrderBy(n => n.Name, StringComparer.Ordinal)];
     }
 
-    private static List<VolumeSpec> UsedVolumes(DeclaredStackResources scope, IReadOnlyList<ServiceSpec> services)
+    private static List<VolumeSpec> UsedVolumes(DeclaredStackResources scope, IReadOnlyList<ServiceSpec> services, IEnumerable<ServiceDeclaration> declared)
     {
         var used = services.SelectMany(s => s.Container.VolumeNames()).ToHashSet();
-        return [.. scope.Volumes.Values.Where(v => used.Contains(v.Name)).DistinctBy(v => v.Name).OrderBy(v => v.Name, StringComparer.Ordinal)];
+        return [.. scope.Volumes.Values.SelectMany(v => VolumeNameMapper.ExpandAll(v, declared)).Where(v => used.Contains(v.Name)).DistinctBy(v => v.Name).OrderBy(v => v.Name, StringComparer.Ordinal)];
     }
 
     private static IEnumerable<string> SecretsOf(IReadOnlyList<ServiceSpec> services) =>

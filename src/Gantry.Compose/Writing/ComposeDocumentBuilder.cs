@@ -27,7 +27,9 @@ internal static class ComposeDocumentBuilder
 
     public static string NetworkKey(string name, StackSpec stack) => KeyOf(name, stack.Name, stack.Networks.Select(n => n.Name));
 
-    public static string VolumeKey(string name, StackSpec stack) => KeyOf(name, stack.Name, stack.Volumes.Select(v => v.Name));
+    public static string VolumeKey(string name, StackSpec stack) => VolumeNameTemplate.IsTemplate(name)
+        ? name.Replace(VolumeNameTemplate.Slot, "SLOT", StringComparison.Ordinal)
+        : KeyOf(name, stack.Name, stack.Volumes.Select(v => v.Name));
 
     public static string SecretKey(string name, StackSpec stack) => KeyOf(name, stack.Name, stack.Secrets.Select(s => s.Name));
 

@@ -7,8 +7,8 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Allocate;
 
 /// <summary>
-/// Allocates what tasks assigned to a node need before they can run: a subnet per network on that node, published ports
-/// that the file left open, and the record of where volumes live. Idempotent.
+/// Allocates what tasks assigned to a node need before they can run: a subnet per network on that node, and published
+/// ports that the file left open. Idempotent.
 /// </summary>
 internal static class PortAndSubnetAllocator
 {
@@ -24,19 +24,15 @@ internal static class PortAndSubnetAllocator
             var nodes = NodesOf(tx.State, service);
             foreach (var attachment in service.Container.Networks)
                 GiveRanges(tx, attachment.Network, nodes, strays);
-            foreach (var mount in service.Container.Mounts.Where(m => m is { Type: MountType.Volume, Source: not null }))
-                RememberVolume(tx, mount.Source ?? "", nodes);
         }
     }
 
-    /// <summary>Releases what was allocated to removed nodes: their subnets become free, and volumes no longer have data there.</summary>
+    /// <summary>Releases what was allocated to removed nodes: their subnets become free.</summary>
     public static void ForgetRemovedNodes(Transaction tx)
     {
         var state = tx.State;
         foreach (var network in state.Networks.Where(n => n.Subnets.Keys.Concat(n.Problems.Keys).Any(IsGone)).TakeWhile(_ => !tx.IsFull))
             tx.Put(network with { Subnets = Known(network.Subnets), Blocks = Known(network.Blocks), Ipv6Blocks = Known(network.Ipv6Blocks), Problems = Known(network.Problems) });
-        foreach (var volume in state.Volumes.Where(v => v.Nodes.Any(IsGone)).TakeWhile(_ => !tx.IsFull))
-            tx.Put(volume with { Nodes = [.. volume.Nodes.Where(n => !IsGone(n))] });
 
         bool IsGone(NodeId id) => state.Find(id) is null;
 
@@ -143,12 +139,6 @@ internal static class PortAndSubnetAllocator
     private static bool HasRange(Network network, Node node) =>
         network.Subnets.TryGetValue(node.Id, out var range)
         && (network.Spec.Subnet is not null || !node.RefusedRanges.Contains(new SubnetConflict(network.Spec.Name, range)));
-
-    private static void RememberVolume(Transaction tx, string volume, List<Node> nodes)
-    {
-        if (tx.State.FindVolume(volume) is { } known && nodes.Exists(n => !known.Nodes.Contains(n.Id)))
-            tx.Put(known with { Nodes = [.. known.Nodes.Union(nodes.Select(n => n.Id)).Order()] });
-    }
 }
 
 /// <summary>

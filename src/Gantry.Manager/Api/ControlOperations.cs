@@ -22,6 +22,8 @@ internal sealed record ControlOperations(
     DeclareNodeLostOperation DeclareNodeLost,
     RemoveNodeOperation RemoveNode,
     RemoveVolumeOperation RemoveVolume,
+    ChangeVolumeHomeOperation ChangeVolumeHome,
+    VolumeCopyInspector VolumeCopies,
     UpdateClusterSettingsOperation UpdateCluster,
     RotateCaOperation RotateCa,
     RebalanceTasksOperation Rebalance,
@@ -64,8 +66,9 @@ internal sealed record ControlOperations(
         var checks = new StackAdmissionChecks(reserved);
         var logins = new EncryptedRegistryLoginWriter(secrets, time);
         var images = new ImageDigestLookup(store, secrets, streams, time);
+        var volumes = new VolumeCopyInspector(store, streams, time);
         return new ControlOperations(
-            new DeployStackOperation(run, checks, secrets, logins, images, readCompose),
+            new DeployStackOperation(run, checks, secrets, logins, images, volumes, readCompose),
             new RemoveStackOperation(run),
             new StopStackOperation(run),
             new RollBackStackOperation(run, checks),
@@ -79,6 +82,8 @@ internal sealed record ControlOperations(
             new DeclareNodeLostOperation(store, time),
             new RemoveNodeOperation(store, time),
             new RemoveVolumeOperation(store, streams, time),
+            new ChangeVolumeHomeOperation(store, ids, time),
+            volumes,
             new UpdateClusterSettingsOperation(store, time),
             new RotateCaOperation(store, authority, time),
             new RebalanceTasksOperation(store, time),

@@ -1,6 +1,8 @@
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Api;
 
@@ -14,7 +16,7 @@ internal static class VolumeLocator
         return
         [
             .. state.Nodes
-                .Where(n => known.Contains(n.Id) || n.ForeignVolumes.Contains(volume) || n.MadeVolumes?.Any(m => m.Name == volume) == true)
+                .Where(n => known.Contains(n.Id) || n.GetVolumeNames().Contains(volume))
                 .OrderBy(n => n.Name, StringComparer.Ordinal),
         ];
     }
@@ -26,7 +28,7 @@ internal static class VolumeLocator
         if (holders.Count == 0)
             throw ApiProblemFactory.NotFound($"No node has a volume '{volume}'. List volumes with 'gantry volume ls'.");
         if (asked is null)
-            return Connected(Only(volume, holders), volume);
+            return Connected(Only(state, volume, holders), volume);
         var node = state.NodeNamed(asked);
         return holders.Contains(node) ? Connected(node, volume) : throw ApiProblemFactory.NotFound($"Node {node.Name} has no volume '{volume}'. It is on {Names(holders)}.");
     }
@@ -39,7 +41,7 @@ internal static class VolumeLocator
             return Connected(state.NodeNamed(asked), volume);
         var holders = Holders(state, volume);
         return holders.Count > 0
-            ? Connected(Only(volume, holders), volume)
+            ? Connected(Only(state, volume, holders), volume)
             : throw ApiProblemFactory.NotFound($"No node has a volume '{volume}'. Correct the name, or create it on a node with --node.");
     }
 
@@ -51,8 +53,8 @@ internal static class VolumeLocator
     public static string? InUse(Snapshot state, string volume, Node node)
     {
         var services = state.Services
-            .Where(s => s.Spec.Container.MountsVolume(volume))
-            .Where(s => state.TasksOf(s.Id).Any(t => t.NodeId == node.Id && !t.HasEnded))
+            .Where(s => state.TasksOf(s.Id).Any(t => t.NodeId == node.Id && t is { HasEnded: false, State: >= Model.Tasks.TaskState.Ready }
+                && s.GetVolumes(s.Spec.Container).Any(name => VolumeNameTemplate.Expand(name, t.Slot, t.NodeId) == volume)))
             .OrderBy(s => s.FullName, StringComparer.Ordinal)
             .ToList();
         if (services.Count == 0)
@@ -68,9 +70,24 @@ internal static class VolumeLocator
             + $"Stop {(services.Count == 1 ? "it" : "them")} first with {string.Join(" and ", commands)}, or use --force.";
     }
 
-    private static Node Only(string volume, IReadOnlyList<Node> holders) => holders is [var only]
-        ? only
-        : throw ApiProblemFactory.Ambiguous($"Several nodes have a volume '{volume}', each with its own data: {Names(holders)}. Choose one with --node.");
+    /// <summary>Returns how a node creates the volume for a restore, and whether the restored copy is the current one.</summary>
+    public static VolumeSpec GetSpecToRestore(Snapshot state, string name, Node node)
+    {
+        if (state.FindVolume(name) is not { } volume)
+            return new VolumeSpec(name);
+        var isElsewhere = volume.Homes.Count > 0 && volume.FindHome(node.Id) is null && !state.FindUses(name).Exists(use => use.IsPerNode);
+        return (isElsewhere ? volume.MarkStale(node.Id) : volume).GetSpecFor(node.Id);
+    }
+
+    private static Node Only(Snapshot state, string volume, IReadOnlyList<Node> holders)
+    {
+        // A stale copy is only read or written if the user names its node.
+        var known = state.FindVolume(volume);
+        var current = holders.Where(n => known is { Homes.Count: > 0 } ? known.FindHome(n.Id) is not null : n.FindMarker(volume)?.State != VolumeCopyState.Stale).ToList();
+        return current is [var only] ? only
+            : current.Count == 0 ? throw ApiProblemFactory.Ambiguous($"No node has the current data of volume '{volume}'; there are stale copies on {Names(holders)}. Choose a node with --node.")
+            : throw ApiProblemFactory.Ambiguous($"Several nodes have a volume '{volume}', each with its own data: {Names(current)}. Choose one with --node.");
+    }
 
     private static Node Connected(Node node, string volume) => node.State is not (NodeState.Down or NodeState.Unknown)
         ? node

@@ -4,6 +4,7 @@ using System.IO.Compression;
 using Gantry.Manager.Planning;
 using Gantry.Manager.Security;
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -22,6 +23,7 @@ internal sealed class DeployStackOperation(
     DataKeyCipher secrets,
     EncryptedRegistryLoginWriter logins,
     ImageDigestLookup images,
+    VolumeCopyInspector volumes,
     Func<string, Bundle, ComposeReadOutcome> readCompose)
 {
     private const int LongestMessage = 1_000;
@@ -39,6 +41,7 @@ internal sealed class DeployStackOperation(
             return Refusal(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
         if (outcome is not ComposeReadOutcome.ParsedCompose read)
             throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
+        await volumes.RefreshHomelessAsync(read.Stack, ct);
         if ((caller.RefuseReach(StackHostPrivilegeDetector.Of(run.State, read.Stack with { Name = name })) ?? caller.RefuseForeign(CrossStackReferenceFinder.Of(run.State, read.Stack with { Name = name }))) is { } forbidden)
             return Refusal(forbidden, dryRun);
         request = WithoutRenamedImages(kept, read.Stack, request);
@@ -52,8 +55,17 @@ internal sealed class DeployStackOperation(
             return Refusal(new StackChangeOutcome.InvalidCompose(warnings), dryRun);
 
         var prepared = Prepared(read.Stack with { Name = name }, request, condition, caller) with { Images = found, Secrets = WithoutReplaced(kept, values) };
-        var report = await run.RunAsync(context => Apply(context, prepared), caller.Actor, dryRun, ct);
-        return report with { Warnings = [.. warnings, .. read.Notices, .. report.Outcome.Warnings] };
+        return await CommitAsync(prepared, [.. warnings, .. read.Notices], caller.Actor, dryRun, ct);
+    }
+
+    // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
+    private async ValueTask<StackChangeReport> CommitAsync(PreparedStackDeployment prepared, List<string> warnings, Actor actor, bool dryRun, CancellationToken ct)
+    {
+        var choices = await volumes.FindChoicesAsync(prepared.Stack, ct);
+        if (choices.Count > 0 && !dryRun)
+            return Refusal(StackChangeOutcome.Rejected.Because(choices), dryRun);
+        var report = await run.RunAsync(context => Apply(context, prepared), actor, dryRun, ct);
+        return report with { Warnings = [.. warnings, .. choices, .. report.Outcome.Warnings] };
     }
 
     /// <summary>Deploys the files of a stack again, with the images that their tags stand for now.</summary>
@@ -79,7 +91,7 @@ internal sealed class DeployStackOperation(
 
         // Also for an unchanged deploy: existing objects keep differing from the file until a user removes them. Never
         // a refusal: that would break a pipeline because of an old difference.
-        IReadOnlyList<string> warnings = [.. leftOut, .. NetworkAndVolumeDriftDetector.Warnings(tx.State, spec)];
+        IReadOnlyList<string> warnings = [.. leftOut, .. NetworkAndVolumeDriftDetector.Warnings(tx.State, spec), .. StorageSharing.FindWarnings(spec)];
         logins.Keep(context, request.Logins);
         var next = StackHostPrivilegeDetector.WithPlain(tx.State, stack ?? new Stack(spec.Name, 0, 0, context.Now, context.Now, context.Actor.Name), spec, request.Access);
 

@@ -1,4 +1,3 @@
-using Gantry.Manager.Schedule.Filters;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -52,12 +51,12 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
 
     private static string? DataOf(Snapshot state, Node node)
     {
-        var volumes = state.Volumes.Where(v => !v.IsRemoved && VolumeFilter.Pins(v.Spec) && v.Nodes is [var only] && only == node.Id).Select(v => v.Name).ToList();
+        var volumes = state.Volumes.Where(v => !v.IsRemoved && v.FindHome(node.Id) is { } home && (home.Slots.Count > 0 || v.Homes.Count == 1)).Select(v => v.Name).ToList();
         if (volumes.Count == 0)
             return null;
         var (noun, them) = volumes.Count == 1 ? ("volume", "it") : ("volumes", "them");
         var more = volumes.Count > VolumesNamed ? $" and {volumes.Count - VolumesNamed} more" : "";
-        return $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(VolumesNamed))}{more}: after the removal, services that use {them} start with empty data on other nodes. Copy the data first, or retry with --force.";
+        return $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(VolumesNamed))}{more}: after the removal, services that use {them} wait until you restore a backup or reset {them}. Move the data first with 'gantry volume move', or retry with --force.";
     }
 }
 

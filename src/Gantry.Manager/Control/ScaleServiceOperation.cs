@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -22,8 +23,12 @@ internal sealed class ScaleServiceOperation(ControlOperationExecutor run)
 
             // The number in the file is not an override.
             int? over = replicas == service.FileSpec.Replicas ? null : replicas;
-            context.ScaleSidecars(context.Tx.PutRevised(service with { Overrides = service.Overrides with { Replicas = over }, UpdatedAt = context.Now }, context.Now));
-            return context.MadeOf(service, DeploymentTrigger.Scale, EventType.ServiceScaled, $"scaled {service.FullName} from {service.Spec.Replicas} to {replicas}", replicas);
+            var scaled = context.Tx.PutRevised(service with { Overrides = service.Overrides with { Replicas = over }, UpdatedAt = context.Now }, context.Now);
+            context.ScaleSidecars(scaled);
+            return context.MadeOf(service, DeploymentTrigger.Scale, EventType.ServiceScaled, $"scaled {service.FullName} from {service.Spec.Replicas} to {replicas}", replicas) with
+            {
+                Warnings = [.. StorageSharing.FindWriterWarnings(scaled, name => context.Tx.State.FindVolume(name)?.Spec)],
+            };
         });
 
     internal static string? Refuse(Service service, int replicas)

@@ -7,6 +7,7 @@ using Gantry.Model.Networks;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Control;
 
@@ -182,7 +183,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
     {
         foreach (var volume in stack.Volumes.Where(v => !v.External))
         {
-            if (state.FindVolume(volume.Name) is { Stack: { } owner } && owner != stack.Name)
+            if (state.Volumes.FirstOrDefault(v => v.Stack is not null && v.Stack != stack.Name && (VolumeNameTemplate.Matches(v.Name, volume.Name) || VolumeNameTemplate.Matches(volume.Name, v.Name))) is { Stack: var owner })
                 yield return $"Volume '{volume.Name}' belongs to stack '{owner}'. Rename it, or mark it as external to share it.";
         }
     }

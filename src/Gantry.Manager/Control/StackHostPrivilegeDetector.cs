@@ -92,7 +92,7 @@ internal static class StackHostPrivilegeDetector
 
     /// <summary>Whoever writes to a volume may decide what runs in the containers that mount it.</summary>
     public static IEnumerable<Privilege> OfVolumeUsers(Snapshot state, string volume) =>
-        state.Services.Where(s => !s.IsRemoved && s.Container.MountsVolume(volume)).SelectMany(s => OfTasks(state, s));
+        state.Services.Where(s => !s.IsRemoved && MountsAny(s, [volume])).SelectMany(s => OfTasks(state, s));
 
     /// <summary>
     /// What workers may give the containers of a stack once this is deployed by somebody who may: what it asks for, and what those of
@@ -138,7 +138,7 @@ internal static class StackHostPrivilegeDetector
         var hosts = stack.Services.Select(s => s.Container.SidecarOf).ToHashSet();
         var volumes = stack.Services.SelectMany(s => s.Container.VolumeNames()).ToHashSet();
         var own = state.ServicesOf(stack.Name).Where(s => hosts.Contains(s.Name) || (!names.Contains(s.Name) && names.Any(n => SeesProcessesOf(s, n))));
-        var mounting = volumes.Count == 0 ? [] : state.Services.Where(s => (s.Stack != stack.Name || !names.Contains(s.Name)) && s.Container.VolumeNames().Any(volumes.Contains));
+        var mounting = volumes.Count == 0 ? [] : state.Services.Where(s => (s.Stack != stack.Name || !names.Contains(s.Name)) && MountsAny(s, volumes));
         return own.Concat(mounting).Where(s => !s.IsRemoved);
     }
 
@@ -146,6 +146,9 @@ internal static class StackHostPrivilegeDetector
     private static IEnumerable<Privilege> OfTasks(Snapshot state, Service service) =>
         state.TasksOf(service.Id).Where(t => t.IsLive).Select(t => t.Revision).Distinct().Select(r => state.FindRevision(service.Id, r)?.Container).OfType<ContainerSpec>()
             .Append(service.Container).SelectMany(c => Of(state, service.Stack, service.Name, c));
+
+    private static bool MountsAny(Service service, IReadOnlyCollection<string> volumes) => service.GetVolumes(service.Container)
+        .Any(name => volumes.Any(volume => VolumeNameTemplate.Matches(name, volume) || VolumeNameTemplate.Matches(volume, name)));
 
     private static bool SeesProcessesOf(Service service, string other) => service.Container.Namespaces?.Pid == $"service:{other}";
 
@@ -163,7 +166,7 @@ internal static class StackHostPrivilegeDetector
 
     // A volume that exists is used as it is, whatever the file says of it: also one of another stack, or of one that is gone.
     private static IEnumerable<VolumeSpec> Existing(Snapshot state, string volume) =>
-        state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Where(v => v.Name == volume).Append(state.FindVolume(volume)?.Spec).OfType<VolumeSpec>();
+        state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Concat(state.Volumes.Select(v => v.Spec)).Where(v => VolumeNameTemplate.Matches(volume, v.Name));
 
     // Nobody knows what the others are: the engine's network `host`, or a volume that is a folder of the node.
     private static IEnumerable<Privilege> OfExternalNetwork(Snapshot state, string network) =>
@@ -172,7 +175,7 @@ internal static class StackHostPrivilegeDetector
     private static IEnumerable<Privilege> OfVolume(Snapshot state, string volume, bool isExternal)
     {
         var known = Existing(state, volume).ToList();
-        var isForeign = state.Nodes.Any(n => n.ForeignVolumes.Contains(volume)) || (isExternal && known.TrueForAll(v => v.External));
+        var isForeign = state.Nodes.Any(n => n.ForeignVolumes.Any(name => VolumeNameTemplate.Matches(volume, name))) || (isExternal && known.TrueForAll(v => v.External));
         return isForeign ? [.. OfVolumes(known), Privilege.Of($"volumes.{volume}: not created by Gantry", "external.volumes", volume)] : OfVolumes(known);
     }
 
@@ -229,7 +232,7 @@ internal static class CrossStackReferenceFinder
     // A volume that exists is used as it is.
     private static bool IsOfOthers(Snapshot state, string stack, string volume) =>
         state.FindVolume(volume)?.Stack != stack
-        && state.Nodes.Any(n => n.ForeignVolumes.Contains(volume) || n.MadeVolumes?.Any(m => m.Name == volume && !IsLeftBy(stack, m)) == true);
+        && state.Nodes.Any(n => n.ForeignVolumes.Any(name => VolumeNameTemplate.Matches(volume, name)) || n.MadeVolumes?.Any(m => VolumeNameTemplate.Matches(volume, m.Name) && !IsLeftBy(stack, m)) == true);
 
     // The name alone does not say it: shop_backup_data may be of shop or of shop_backup. It counts only for volumes without the label.
     private static bool IsLeftBy(string stack, VolumeSpec made) => made.Stack is { } owner ? owner == stack : made.Name.StartsWith($"{stack}_", StringComparison.Ordinal);

@@ -1,3 +1,4 @@
+using Gantry.Manager.Planning;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
@@ -22,8 +23,8 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
         if (condition.Refuse(node) is { } stale)
             return new ObjectChangeOutcome<Node>.PreconditionFailed(stale);
-        if (request.Availability is NodeAvailability.Unrecognized)
-            return new ObjectChangeOutcome<Node>.Rejected("The availability must be active, pause or drain.");
+        if (FindAvailabilityProblem(tx.State, node, request, now) is { } problem)
+            return new ObjectChangeOutcome<Node>.Rejected(problem);
 
         var labels = Labels(node, request);
         if (labels.Count > MostLabels || labels.Any(l => l.Key.Length is 0 or > LongestLabel || l.Value.Length > LongestLabel))
@@ -41,6 +42,19 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             : $"{actor} set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}.";
         tx.AddEvent(new ClusterEvent(now, EventType.NodeUpdated, text) { NodeId = id, Actor = actor.Name, Address = actor.Address });
         return new ObjectChangeOutcome<Node>.Succeeded(next);
+    }
+
+    private static string? FindAvailabilityProblem(Snapshot state, Node node, NodeUpdateRequest request, DateTimeOffset now)
+    {
+        if (request.Availability is NodeAvailability.Unrecognized)
+            return "The availability must be active, pause or drain.";
+
+        // On a node that is down, the services have stopped anyway.
+        var stopsTasks = request is { Availability: NodeAvailability.Drain, Force: false } && node is { Availability: not NodeAvailability.Drain, State: not NodeState.Down };
+        return stopsTasks && DrainPlanBuilder.FindVolumes(state, node, now) is { Count: > 0 } volumes
+            ? $"Draining {node.Name} would stop services that cannot run elsewhere without their data. {string.Join(' ', volumes.Select(v => v.Describe()))} "
+                + $"Move the volumes with 'gantry node drain {node.Name} --move-volumes', or stop these services with 'gantry node drain {node.Name} --force'."
+            : null;
     }
 
     private static SortedDictionary<string, string> Labels(Node node, NodeUpdateRequest request)

@@ -1,5 +1,6 @@
 using Gantry.Manager.Planning;
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -47,7 +48,10 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor run, Encry
                 return context.Unchanged(service.Stack, service.Name, $"Service '{service.FullName}' is already up to date. Use --force to replace its containers anyway.");
 
             context.ScaleSidecars(context.Tx.PutRevised(next with { HaltedRevision = null, HaltReason = null }, context.Now));
-            return context.MadeOf(service, DeploymentTrigger.Update, EventType.ServiceUpdated, $"updated {service.FullName}: {Words(service, next)}");
+            return context.MadeOf(service, DeploymentTrigger.Update, EventType.ServiceUpdated, $"updated {service.FullName}: {Words(service, next)}") with
+            {
+                Warnings = [.. StorageSharing.FindWriterWarnings(next, name => context.Tx.State.FindVolume(name)?.Spec)],
+            };
         });
 
     // The image and the environment control what a container does with its access to the node.

@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
@@ -34,21 +35,7 @@ internal sealed record NodeAssignments(
     {
         var state = shared.State;
         var tasks = state.TasksOn(node).Where(t => t.State >= TaskState.Assigned && !t.Observed.IsContainerGone).ToList();
-        var assigned = new Dictionary<TaskId, AssignedTask>();
-        foreach (var task in tasks)
-        {
-            if (state.FindRevision(task.ServiceId, task.Revision) is { } revision)
-            {
-                assigned[task.Id] = Assigned(task, revision, state.Find(task.ServiceId)) with
-                {
-                    HostContainer = HostContainerOf(state, task),
-                    GrantedAccess = state.FindStack(task.Stack)?.GrantedAccess,
-                    PlainVolumes = state.FindStack(task.Stack)?.PlainVolumes,
-                    PlainNetworks = state.FindStack(task.Stack)?.PlainNetworks,
-                };
-            }
-        }
-
+        var assigned = tasks.Select(task => CreateTask(state, task)).OfType<AssignedTask>().ToDictionary(task => task.Id);
         var networks = tasks.Where(t => !t.HasEnded).SelectMany(t => state.FindRevision(t.ServiceId, t.Revision)?.Container.Networks ?? [])
             .Select(n => n.Network).Distinct().Order(StringComparer.Ordinal);
         return new NodeAssignments(
@@ -56,7 +43,7 @@ internal sealed record NodeAssignments(
             [.. networks.Select(n => state.FindNetwork(n)).OfType<Network>().Select(n => Assigned(shared, n, node))],
             shared.Ports.For(node),
             shared.Mesh.Mesh,
-            [.. shared.VolumesOn(node).Where(v => !v.IsRemoved).Select(v => v.Spec with { Stack = v.Stack })],
+            [.. shared.VolumesOn(node).Where(v => !v.IsRemoved).Select(v => v.GetSpecFor(node))],
             [.. shared.VolumesOn(node).Where(v => v.IsRemoved).Select(v => v.Name)],
             shared.ImagesToKeep)
         {
@@ -68,8 +55,30 @@ internal sealed record NodeAssignments(
         };
     }
 
-    /// <summary>Whether the node has a task that has not ended and whose image, as named in its file, is from this registry.</summary>
-    public static bool PullsFrom(Snapshot state, NodeId node, string registryHost) => state.TasksOn(node).Any(task =>
+    /// <returns>Null if its revision no longer exists.</returns>
+    public static AssignedTask? CreateTask(Snapshot state, ServiceTask task)
+    {
+        if (state.FindRevision(task.ServiceId, task.Revision) is not { } revision)
+            return null;
+        var (service, stack) = (state.Find(task.ServiceId), state.FindStack(task.Stack));
+        var assigned = Assigned(task, revision, service);
+        return assigned with
+        {
+            Container = ExpandVolumeNames(assigned.Container, task),
+            HostContainer = HostContainerOf(state, task),
+            GrantedAccess = stack?.GrantedAccess,
+            PlainVolumes = stack?.PlainVolumes,
+            PlainNetworks = stack?.PlainNetworks,
+            KeepsAnonymousVolumes = task.Run is null,
+            NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
+
+            // No other task can serve before the move has ended, so waiting for idle connections would only prolong the outage.
+            DrainFor = assigned.DrainFor is not null && state.GetUses(task).Any(use => use.Volume.Move is { StopsTasks: true }) ? null : assigned.DrainFor,
+        };
+    }
+
+    /// <summary>Whether the node has or is about to get a task that has not ended and whose image, as named in its file, is from this registry.</summary>
+    public static bool PullsFrom(Snapshot state, NodeId node, string registryHost) => FindPresentAndArriving(state, node).Any(task =>
         task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision && ImageReferenceParser.HostOf(revision.Container.Image) == registryHost);
 
     /// <summary>Whether the node has a task that has not ended and that gets this version of a secret or config.</summary>
@@ -77,8 +86,8 @@ internal sealed record NodeAssignments(
         task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
         && revision.Container.GrantsOf(kind).Any(g => g.Source == name && g.Version == version));
 
-    /// <summary>Whether the node has a task that has not ended and that runs this image, given as assigned or as named in the file.</summary>
-    public static bool Runs(Snapshot state, NodeId node, string image) => state.TasksOn(node).Any(task =>
+    /// <summary>Whether the node has or is about to get a task that has not ended and that runs this image, given as assigned or as named in the file.</summary>
+    public static bool Runs(Snapshot state, NodeId node, string image) => FindPresentAndArriving(state, node).Any(task =>
         task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
         && (ImageOf(revision, state.Find(task.ServiceId)) == image || revision.Container.Image == image));
 
@@ -150,6 +159,16 @@ internal sealed record NodeAssignments(
             && next is { Networks: null, Routes: null, Mesh: null, Volumes: null, VolumesToRemove: null, ImagesToKeep: null, Ingress: null };
         return isNothing ? null : next;
     }
+
+    // The target of a volume move gets the images before the tasks stop.
+    private static IEnumerable<ServiceTask> FindPresentAndArriving(Snapshot state, NodeId node) => state.TasksOn(node).Concat(
+        state.Volumes.SelectMany(volume => volume.Move is { IsActive: true } move && move.To == node ? state.FindHolders(move.From, [volume]) : []));
+
+    private static ContainerSpec ExpandVolumeNames(ContainerSpec container, ServiceTask task) =>
+        container.Mounts.Count == 0 || !container.VolumeNames().Any(VolumeNameTemplate.IsTemplate) ? container : container with
+        {
+            Mounts = [.. container.Mounts.Select(m => m is { Type: MountType.Volume, Source: { } name } ? m with { Source = VolumeNameTemplate.Expand(name, task.Slot, task.NodeId) } : m)],
+        };
 
     private static bool IsNews(AssignedTask task, AssignedTask told) =>
         told.Desired != task.Desired || told.Image != task.Image || told.StopAfter != task.StopAfter || told.DrainFor != task.DrainFor || told.IsAnnounced != task.IsAnnounced;

@@ -103,6 +103,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
         ForeignVolumes = Kept(node.ForeignVolumes, report.ForeignVolumes),
         MadeNetworks = KeptSpecs(node.MadeNetworks, report.MadeNetworks),
         MadeVolumes = KeptSpecs(node.MadeVolumes, report.MadeVolumes),
+        VolumeCopies = KeptSpecs(node.VolumeCopies, report.VolumeCopies) ?? [],
         RulesRepairedAt = report.RulesRepairedAt ?? node.RulesRepairedAt,
         HeldPorts = report.HeldPorts is { } held && !held.SequenceEqual(node.HeldPorts) ? held : node.HeldPorts,
         IngressProblem = report.IngressProblem,

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
@@ -136,12 +137,12 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         foreach (var name in removed)
         {
             if (tx.State.FindVolume(name) is { IsRemoved: true } volume)
-                tx.Put(volume with { Nodes = [.. volume.Nodes.Where(n => n != node)] });
+                tx.Put(volume.RemoveNode(node));
         }
 
         // Otherwise the node would seem to keep the removed volumes until its next report.
-        if (tx.State.Find(node) is { MadeVolumes: { } made } teller && made.Any(m => removed.Contains(m.Name)))
-            tx.Put(teller with { MadeVolumes = [.. made.Where(m => !removed.Contains(m.Name))] });
+        if (tx.State.Find(node) is { } reporter)
+            tx.Put(reporter.RemoveVolumes([.. removed.Except(reporter.ForeignVolumes)]));
     }
 
     private static ServiceTask Seen(ServiceTask task, ObservedTaskStatus observed, DateTimeOffset now)

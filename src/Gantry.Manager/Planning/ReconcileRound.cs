@@ -52,9 +52,12 @@ internal static class ReconcileRound
             ServiceReconciler.Apply(context, id);
         FollowReleases(context, look, services);
 
+        // Before placement, so that existing data attracts its tasks; and after it, to record where new data is.
+        VolumeReconciler.Apply(context, services, look.IsEverything);
         var waiting = tx.State.WaitingServices.Where(s => look.HasPlaceChanged || services.Contains(s.Id) || HasLeaderIn(tx.State, s, services));
         if (!tx.IsFull)
             PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule, placer);
+        VolumeReconciler.Apply(context, services.Union(waiting.Select(s => s.Id)), look.IsEverything);
         PortAndSubnetAllocator.Apply(tx, services);
         foreach (var stack in look.StacksIn(tx.State).TakeWhile(_ => !tx.IsFull))
         {

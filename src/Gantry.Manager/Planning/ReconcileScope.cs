@@ -57,8 +57,9 @@ internal sealed record ReconcileScope(bool IsEverything, IReadOnlySet<string> St
                 case ObjectChange.Of<Deployment> deployment:
                     stacks.Add(deployment.Latest.Stack);
                     break;
-                case ObjectChange.Of<Volume> { Latest.Stack: { } owner }:
-                    stacks.Add(owner);
+                case ObjectChange.Of<Volume> volume:
+                    // Any service may share it.
+                    isEverything |= !IsProgressOfMove(volume);
                     break;
                 case ObjectChange.Of<Node> { Old: { } before, New: { } after } when HasStayed(before, after):
                     hasPlaceChanged = true;
@@ -83,8 +84,17 @@ internal sealed record ReconcileScope(bool IsEverything, IReadOnlySet<string> St
         ReferenceEquals(before.RefusedRanges, after.RefusedRanges)
         && ReferenceEquals(before.ForeignRanges, after.ForeignRanges)
         && ReferenceEquals(before.Labels, after.Labels)
+        && HasSameVolumes(before, after)
         && before.Availability == after.Availability
         && before.State == after.State;
+
+    private static bool HasSameVolumes(Node before, Node after) =>
+        ReferenceEquals(before.ForeignVolumes, after.ForeignVolumes)
+        && ReferenceEquals(before.MadeVolumes, after.MadeVolumes)
+        && ReferenceEquals(before.VolumeCopies, after.VolumeCopies);
+
+    private static bool IsProgressOfMove(ObjectChange.Of<Volume> change) =>
+        change is { Old: { Move: { } before } old, New: { Move: { } after } next } && before.Phase == after.Phase && old with { Move = after } == next;
 
     // A task that was told to stop still holds its resources, but no longer counts for spreading and replicas per node.
     private static bool HasLeft(ObjectChange.Of<ServiceTask> task) =>

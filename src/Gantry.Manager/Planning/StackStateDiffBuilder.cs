@@ -2,6 +2,7 @@ using System.Globalization;
 using Gantry.Manager.Reconcile;
 using Gantry.Manager.Schedule;
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
@@ -115,7 +116,30 @@ internal static class StackStateDiffBuilder
             ? (PlannedChangeType.Remove, "its data is deleted")
             : (PlannedChangeType.None, "kept with its data"));
         var drifted = next.Select(v => (v.Name, Drift: NetworkAndVolumeDriftDetector.Of(before, v))).Where(v => v.Drift.Count > 0).ToDictionary();
-        return [.. changes.Select(c => AsFound(AsMade(c, before, drifted), before, after))];
+        return [.. changes.SelectMany(c => ExpandSlots(c, before, after)).Select(c => DescribeData(c, before, after) ?? AsFound(AsMade(c, before, drifted), before, after))];
+    }
+
+    private static IEnumerable<PlannedResourceChange> ExpandSlots(PlannedResourceChange change, Snapshot before, Snapshot after) =>
+        !VolumeNameTemplate.IsTemplate(change.Name) ? [change] :
+            from name in before.Volumes.Concat(after.Volumes).Select(v => v.Name).Distinct()
+            where name != change.Name && VolumeNameTemplate.Matches(change.Name, name)
+            orderby name.Length, name
+            select change with { Name = name, Kind = before.FindVolume(name) is null ? PlannedChangeType.Create : change.Kind };
+
+    /// <returns>Null unless the volume gets data that exists already, or its data is in doubt.</returns>
+    private static PlannedResourceChange? DescribeData(PlannedResourceChange change, Snapshot before, Snapshot after)
+    {
+        if (after.FindVolume(change.Name) is not { } volume)
+            return null;
+        if (VolumeProblem.Find(after, volume) is { } problem)
+            return new PlannedResourceChange(change.Name, PlannedChangeType.None, problem.Reason) { Candidates = problem.Candidates };
+        var known = before.FindVolume(change.Name) is { } old && (old.Stack is not null || old.Spec.External) ? old.Homes : [];
+        var found = volume.Homes.Where(home => home.State != VolumeHomeState.New && known.All(k => k.Node != home.Node)).Select(home => after.Find(home.Node)).OfType<Node>().ToList();
+        if (found.Count == 0)
+            return null;
+        var foreign = found.Exists(node => node.ForeignVolumes.Contains(change.Name)) ? ", which was not created by Gantry and is never removed" : "";
+        var drift = NetworkAndVolumeDriftDetector.Of(before, volume.Spec) is { Count: > 0 } differences ? $"; it {NetworkAndVolumeDriftDetector.Note(before, differences)}" : "";
+        return new PlannedResourceChange(change.Name, PlannedChangeType.None, $"uses the existing volume on {string.Join(", ", found.Select(n => n.Name).Order(StringComparer.Ordinal))}{foreign}{drift}");
     }
 
     private static PlannedResourceChange AsMade(PlannedResourceChange change, Snapshot before, Dictionary<string, IReadOnlyDictionary<NodeId, string>> drifted) =>

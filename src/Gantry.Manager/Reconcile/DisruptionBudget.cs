@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -51,25 +52,40 @@ internal static class StartFirstPolicy
     public static bool IsSafe(Service service) =>
         service.Spec.Mode == ServiceMode.Replicated
         && (service.WantedReplicas > 1 || StartsFirst(service))
-        && service.Spec.NodeLoss is not { Keeps: true };
+        && service.Spec.NodeLoss is not { Keeps: true }
+        && StorageSharing.FindExclusiveReason(service) is null;
 
     /// <summary>
-    /// Whether an update starts the new task of a slot beside the old one. A host port or a fixed address can only be held by one
-    /// of them. If the file names no order, neither do they share the data of a single task, a job, or the node of a global service.
+    /// Whether an update starts the new task of a slot beside the old one. A host port, a fixed address, or a volume that no other
+    /// replica writes to can only be held by one of them. If the file names no order, neither do they share other data, a job, or
+    /// the node of a global service.
     /// </summary>
-    public static bool StartsFirst(Service service) => !SidecarReconciler.IsOne(service) && !ExclusiveResourceHandover.HasAny(service.Container) && (service.UpdatePolicy.Order is { } order
-        ? order == UpdateOrder.StartFirst
-        : service.Spec is { Mode: ServiceMode.Replicated, Restart.Condition: RestartCondition.Any } && StopsFirstBecause(service) is null);
+    public static bool StartsFirst(Service service) =>
+        !SidecarReconciler.IsOne(service) && !ExclusiveResourceHandover.HasAny(service.Container) && StorageSharing.FindExclusiveReason(service) is null
+        && (service.UpdatePolicy.Order is { } order
+            ? order == UpdateOrder.StartFirst
+            : service.Spec is { Mode: ServiceMode.Replicated, Restart.Condition: RestartCondition.Any } && StopsFirstBecause(service) is null);
 
-    /// <returns>Why a service with a single task is out of service while it is updated, for people; null if it is not.</returns>
+    /// <returns>Why each slot is out of service while it is updated although the file does not ask for that, for people; otherwise null.</returns>
     public static string? StopsFirstBecause(Service service)
     {
-        if (service.WantedReplicas != 1 || service.UpdatePolicy.Order is not null)
-            return null;
+        if (service.UpdatePolicy.Order is { } order)
+            return order == UpdateOrder.StartFirst ? StorageSharing.FindExclusiveReason(service) : null;
+        return StorageSharing.FindExclusiveReason(service) ?? (service.WantedReplicas == 1 ? FindReasonOfOnlyTask(service) : FindSharedVolumeReason(service));
+    }
+
+    private static string? FindReasonOfOnlyTask(Service service)
+    {
         if (service.Container.Mounts.FirstOrDefault(m => m is { ReadOnly: false, Type: MountType.Volume or MountType.Bind }) is { } mount)
             return $"its only task mounts the writable {(mount.Type == MountType.Bind ? "folder" : "volume")} {mount.Source ?? mount.Target}";
         return ExclusiveResourceHandover.HasAny(service.Container) ? "it has a host port or a fixed address" : null;
     }
+
+    // Blue-green asks for old and new tasks side by side, as start-first does.
+    private static string? FindSharedVolumeReason(Service service) =>
+        service.Release.Strategy != ReleaseStrategy.BlueGreen && StorageSharing.GetWritableVolumes(service.Spec).FirstOrDefault() is { } volume
+            ? $"its tasks mount the writable volume {volume}"
+            : null;
 
     /// <summary>As above, for one new task: its node must have the memory for both, unless the file asks for it.</summary>
     public static bool StartsFirst(Snapshot state, Service service, ServiceTask next) =>

@@ -16,10 +16,10 @@ internal sealed class ComputedNodeClass
     private TieBreakOrder? _byName;
     private int _seen;
 
-    public ComputedNodeClass(SchedulingCycle set, Placement placement)
+    public ComputedNodeClass(SchedulingCycle set, Placement placement, bool admitsFlapping)
     {
         _set = set;
-        Wants = new LoadIndependentNodeRequirements(placement);
+        Wants = new LoadIndependentNodeRequirements(placement, admitsFlapping);
         _has = [.. set.Nodes.Select(node => Wants.AdmittedBy(node.Node))];
         ByRing = TieBreakOrder.ByRing(set, Enumerable.Range(0, _has.Length).Where(Has));
     }
@@ -85,10 +85,13 @@ internal sealed class ComputedNodeClassCache(SchedulingCycle set)
     private readonly Dictionary<string, ComputedNodeClass> _kept = new(StringComparer.Ordinal);
     private ComputedNodeClass? _everything;
 
-    public ComputedNodeClass For(Placement placement)
+    public ComputedNodeClass For(Placement placement, bool admitsFlapping)
     {
+        // Rare enough to need no cache; at all other times the flag makes no difference.
+        if (admitsFlapping && set.Nodes.Any(node => node.Node.SettledAt is not null))
+            return new ComputedNodeClass(set, placement, admitsFlapping);
         if (placement.Platform is null && placement.Constraints.Count == 0)
-            return _everything ??= new ComputedNodeClass(set, placement);
+            return _everything ??= new ComputedNodeClass(set, placement, admitsFlapping: false);
 
         var key = placement.Constraints.Count == 1 && placement.Platform is null
             ? placement.Constraints[0]
@@ -97,7 +100,7 @@ internal sealed class ComputedNodeClassCache(SchedulingCycle set)
             return known;
         if (_kept.Count >= MostKept)
             _kept.Clear();
-        return _kept[key] = new ComputedNodeClass(set, placement);
+        return _kept[key] = new ComputedNodeClass(set, placement, admitsFlapping: false);
     }
 }
 

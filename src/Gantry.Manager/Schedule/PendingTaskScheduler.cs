@@ -1,5 +1,6 @@
 using Gantry.Manager.Schedule.Filters;
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -65,7 +66,7 @@ internal sealed class PendingTaskScheduler
         if (state.Find(task.ServiceId) is not { } service || state.FindRevision(service.Id, task.Revision) is not { } revision)
             return null;
         var request = RequestFor(state, service, revision.Container, [.. state.TasksOf(service.Id)], [task], new AffinityIndex(state, now), now);
-        return new TaskPlacer(SchedulerNodeBuilder.Of(state)).Place(request).Decisions[0];
+        return new TaskPlacer(SchedulerNodeBuilder.Of(state)).Place(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot)).Decisions[0];
     }
 
     /// <summary>Rates every node for a task that is already assigned, as if it were placed again.</summary>
@@ -76,7 +77,7 @@ internal sealed class PendingTaskScheduler
             return null;
         var slot = new PendingTask(task.Id, task.Slot) { Replaces = [PlacedTask.From(task, service.Spec, revision.Container)] };
         var request = RequestFor(state, service, revision.Container, [.. state.TasksOf(service.Id)], [], new AffinityIndex(state, now), now);
-        return new TaskPlacer(SchedulerNodeBuilder.Of(state)).Survey(request, slot);
+        return new TaskPlacer(SchedulerNodeBuilder.Of(state)).Survey(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot), slot);
     }
 
     /// <summary>Nodes on which a global service runs.</summary>
@@ -146,7 +147,6 @@ internal sealed class PendingTaskScheduler
             service,
             container,
             StrategyOf(state, service),
-            volume => state.FindVolume(volume) is not { } known || VolumeFilter.Pins(known.Spec),
             TaskCountOnNode.Of(service, tasks, now),
             waiting.ConvertAll(t => holding.Contains((t.Run, t.Slot)) ? SlotOf(state, service, t, holding[(t.Run, t.Slot)]) : new PendingTask(t.Id, t.Slot) { Only = t.NodeId, Preferred = preferred })) with
         {
@@ -178,7 +178,7 @@ internal sealed class PendingTaskScheduler
         if (!_seen.Add(service.Id))
             return;
         var tasks = _state.TasksOf(service.Id).ToList();
-        var waiting = tasks.FindAll(task => task.WantsNode && !IsEarly(task));
+        var waiting = tasks.FindAll(task => task.WantsNode && !IsEarly(task) && !WaitsForVolume(service, task));
         foreach (var alike in ByRevision(waiting))
         {
             if (_state.FindRevision(service.Id, alike[0].Revision) is not { } revision)
@@ -186,9 +186,10 @@ internal sealed class PendingTaskScheduler
 
             // If a task finds no node and its message is unchanged, nothing is written, so the transaction may have
             // room for more.
+            var isOneByOne = VolumePlacementRules.DifferBySlot(service, revision.Container);
             for (var placed = 0; placed < alike.Count && !_tx.IsFull;)
             {
-                var fitting = alike.GetRange(placed, Math.Min(_tx.Room, alike.Count - placed));
+                var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));
                 service = PlaceSome(service, revision.Container, tasks, fitting);
                 placed += fitting.Count;
             }
@@ -200,6 +201,16 @@ internal sealed class PendingTaskScheduler
         waiting.Count == 0 ? []
         : waiting.TrueForAll(t => t.Revision == waiting[0].Revision) ? [waiting]
         : waiting.GroupBy(t => t.Revision).OrderBy(alike => alike.Key).Select(alike => alike.ToList());
+
+    private bool WaitsForVolume(Service service, ServiceTask task)
+    {
+        var hasVolumes = _state.FindRevision(service.Id, task.Revision) is { } revision && service.GetVolumes(revision.Container).Any();
+        if (!hasVolumes || VolumeProblem.Find(_state, task) is not { Reason: var reason })
+            return false;
+        if (reason != task.Observed.Message && !_tx.IsFull)
+            _tx.Put(task with { Observed = new ObservedTaskStatus(TaskState.Pending, _now, reason) });
+        return true;
+    }
 
     private bool IsEarly(ServiceTask task)
     {
@@ -215,7 +226,8 @@ internal sealed class PendingTaskScheduler
     private Service PlaceSome(Service service, ContainerSpec container, List<ServiceTask> tasks, List<ServiceTask> waiting)
     {
         _placer ??= _kept.On(_state);
-        var result = _placer.Place(RequestFor(_state, service, container, tasks, waiting, _affinities, _now));
+        var request = RequestFor(_state, service, container, tasks, waiting, _affinities, _now);
+        var result = _placer.Place(VolumePlacementRules.Apply(request, _state, service, container, waiting[0].Slot));
         for (var i = 0; i < waiting.Count; i++)
             Record(waiting[i], result.Decisions[i]);
         if (result.RoundRobinCursor == service.RoundRobinCursor)

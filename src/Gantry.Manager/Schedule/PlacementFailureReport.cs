@@ -96,7 +96,10 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
     private SuggestedPlacementFix ChangeFor(int node, IReadOnlyList<PlacementRejection> refusals)
     {
         var of = set.Nodes[node].Node;
-        var changes = refusals.Where(refusal => refusal.NodeId == of.Id).Select(refusal => refusal.Change);
+        var own = refusals.Where(refusal => refusal.NodeId == of.Id).ToList();
+
+        // Raising max_replicas_per_node would put two replicas on one volume.
+        var changes = own.Where(refusal => refusal.Filter != NodeFilterKind.Replicas || !query.Request.HasVolumePerNode).Select(refusal => refusal.Change).DefaultIfEmpty("add a node");
         return new SuggestedPlacementFix(of.Id, of.Name, $"{of.Name}: {string.Join(" and ", changes)}");
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Manager.Schedule.Scoring;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -33,8 +34,17 @@ internal sealed record PlacementRequest(
     /// <summary>Nodes that have the image, to break ties.</summary>
     public IReadOnlyList<NodeId> NodesWithImage { get; init; } = [];
 
-    /// <summary>Local volumes shared by all tasks: empty for a global service, which has its own volume on every node.</summary>
+    /// <summary>Local volumes with a single home. Where there is none yet, the first task that is placed decides.</summary>
     public IReadOnlyList<string> Volumes { get; init; } = [];
+
+    /// <summary>Further nodes that volumes rule out, see <see cref="VolumePlacementRules"/>, with the reason and what would help.</summary>
+    public IReadOnlyDictionary<NodeId, (string Reason, string Change)> VolumeRefusals { get; init; } = ReadOnlyDictionary<NodeId, (string, string)>.Empty;
+
+    /// <summary>The tasks mount a volume that has separate data on each node.</summary>
+    public bool HasVolumePerNode { get; init; }
+
+    /// <summary>The tasks can only run where their data is, so waiting for a flapping node to settle would only prolong the outage.</summary>
+    public bool IsTiedToData { get; init; }
 
     /// <summary>Round robin continues with the node after this name; null starts with the first.</summary>
     public string? RoundRobinCursor { get; init; }
@@ -45,15 +55,10 @@ internal sealed record PlacementRequest(
     /// <summary>Maximum number of nodes whose reasons are listed, the closest to fitting first. The summary counts all.</summary>
     public int ExplainedNodes { get; init; } = 50;
 
-    /// <param name="pinsVolume">
-    /// Whether the volume of this name is tied to the node that holds its data, see
-    /// <see cref="Filters.VolumeFilter.Pins"/>.
-    /// </param>
     public static PlacementRequest For(
         Service service,
         ContainerSpec container,
         SchedulingStrategy clusterStrategy,
-        Func<string, bool> pinsVolume,
         IReadOnlyList<TaskCountOnNode> present,
         IReadOnlyList<PendingTask> slots)
     {
@@ -68,17 +73,9 @@ internal sealed record PlacementRequest(
             Present = present,
             HostPorts = container.HostPorts,
             Counted = DiscreteResource.Of(spec, container),
-            Volumes = spec.Mode.IsGlobal || container.Mounts.Count == 0 ? [] : PinnedVolumes(container, pinsVolume),
             RoundRobinCursor = service.RoundRobinCursor,
         };
     }
-
-    private static List<string> PinnedVolumes(ContainerSpec container, Func<string, bool> pinsVolume) =>
-    [
-        .. from mount in container.Mounts
-           where mount.Type == MountType.Volume && mount.Source is not null && pinsVolume(mount.Source)
-           select mount.Source,
-    ];
 }
 
 /// <summary>One task that needs a node.</summary>

@@ -25,7 +25,7 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle set, PlacementReq
 
     public IReadOnlyList<string> Volumes => request.Volumes;
 
-    public ComputedNodeClass Class { get; } = set.Classes.For(request.Placement);
+    public ComputedNodeClass Class { get; } = set.Classes.For(request.Placement, admitsFlapping: request.IsTiedToData);
 
     public SpreadTree SpreadMap { get; } = set.SpreadMaps.For(request.Placement.SpreadOver);
 

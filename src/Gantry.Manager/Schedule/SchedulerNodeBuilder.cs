@@ -1,4 +1,3 @@
-using Gantry.Manager.Schedule.Filters;
 using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -15,9 +14,8 @@ internal static class SchedulerNodeBuilder
     {
         var state = current();
         var volumes = (from volume in state.Volumes
-                       where VolumeFilter.Pins(volume.Spec)
-                       from node in volume.Nodes
-                       select (Node: node, volume.Name)).ToLookup(home => home.Node, home => home.Name);
+                       from home in volume.Homes
+                       select (home.Node, volume.Name)).ToLookup(home => home.Node, home => home.Name);
         return [.. state.Nodes.Select(node => new SchedulerNode(node)
         {
             Held = state.HeldOn(node.Id),

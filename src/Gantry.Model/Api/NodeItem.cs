@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -33,7 +34,12 @@ public sealed record NodeItem(
 public sealed record NodeUpdateRequest(
     NodeAvailability? Availability = null,
     IReadOnlyDictionary<string, string>? LabelAdd = null,
-    IReadOnlyList<string>? LabelRemove = null);
+    IReadOnlyList<string>? LabelRemove = null)
+{
+    /// <summary>Drains the node even if services stop because their volumes are on it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Force { get; init; }
+}
 
 /// <summary>
 /// Something that still holds up the draining of a node: a task on it, or the slot of a task that left it and cannot be

@@ -41,7 +41,11 @@ public enum PlannedChangeType
 }
 
 /// <param name="Note">For people, for example that an existing foreign volume of that name is used.</param>
-public sealed record PlannedResourceChange(string Name, PlannedChangeType Kind, string? Note = null);
+public sealed record PlannedResourceChange(string Name, PlannedChangeType Kind, string? Note = null)
+{
+    /// <summary>For a volume: the nodes between whose copies a user must choose before the deploy. Otherwise empty.</summary>
+    public IReadOnlyList<string> Candidates { get; init => field = value ?? []; } = [];
+}
 
 /// <param name="Reasons">What differs, for example <c>image: nginx:1 → nginx:2</c>.</param>
 public sealed record PlannedServiceChange(string Service, PlannedChangeType Kind, IReadOnlyList<string> Reasons, IReadOnlyList<PlannedTaskChange> Tasks)

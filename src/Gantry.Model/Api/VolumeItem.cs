@@ -3,7 +3,7 @@ using Gantry.Model.Networks;
 
 namespace Gantry.Model.Api;
 
-/// <param name="Nodes">Names of the nodes that hold its data.</param>
+/// <param name="Nodes">Names of the nodes that hold its current data.</param>
 /// <param name="UsedBy">Full names of the services that mount it.</param>
 public sealed record VolumeItem(
     string Name,
@@ -27,7 +27,21 @@ public sealed record VolumeItem(
 
     /// <summary>Size of its files on all nodes; only in the output of <c>gantry volume ls --size</c>, which measures them.</summary>
     public long? Bytes { get; init; }
+
+    /// <summary>Names of the nodes that have an outdated copy, which no task uses.</summary>
+    public IReadOnlyList<string> StaleNodes { get; init => field = value ?? []; } = [];
+
+    /// <summary>Why tasks cannot use it, and what to do; null if they can.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>The move that is under way, or the last one. Null: it was never moved.</summary>
+    public VolumeMoveItem? Move { get; init; }
 }
+
+/// <summary>A <see cref="Volumes.VolumeMove"/>, with the names of its nodes.</summary>
+/// <param name="Volumes">All volumes that move together.</param>
+public sealed record VolumeMoveItem(
+    string Id, string From, string To, Volumes.VolumeMovePhase Phase, IReadOnlyList<string> Volumes, long CopiedBytes, long TotalBytes, string? Message);
 
 /// <param name="Items">One for each volume and node.</param>
 /// <param name="Missing">Names of nodes that did not answer.</param>

@@ -42,6 +42,12 @@ public static class EventType
     public const string UserLoggedIn = "user.logged_in";
     public const string UserRemoved = "user.removed";
     public const string UserUpdated = "user.updated";
+    public const string VolumeHomeChanged = "volume.home_changed";
+    public const string VolumeMoveFailed = "volume.move_failed";
+    public const string VolumeMoveStarted = "volume.move_started";
+    public const string VolumeMoved = "volume.moved";
+    public const string VolumeReset = "volume.reset";
+    public const string VolumeStale = "volume.stale";
     public const string VolumeRemoved = "volume.removed";
     public const string VolumeRestored = "volume.restored";
     public const string RegistryLogin = "registry.login";

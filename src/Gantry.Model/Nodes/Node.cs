@@ -55,6 +55,9 @@ public sealed record Node(
     /// <summary>The cluster's volumes as they exist on its engine, and the foreign ones that it uses. Null: not reported yet.</summary>
     public IReadOnlyList<VolumeSpec>? MadeVolumes { get; init; }
 
+    /// <summary>The generation and state of its local volumes. A volume that Gantry has never used is not listed.</summary>
+    public IReadOnlyList<VolumeCopy> VolumeCopies { get; init => field = value ?? []; } = [];
+
     /// <summary>Null: it cannot encrypt traffic to other nodes, because WireGuard is missing or its worker is too old.</summary>
     public WireGuardIdentity? Mesh { get; init; }
 

@@ -178,11 +178,11 @@ public sealed record ContainerSpec(string Image)
 
     public TimeSpan EffectiveStopGracePeriod => StopGracePeriod ?? DefaultStopGracePeriod;
 
-    /// <returns>The full names of the named volumes that it mounts.</returns>
+    /// <returns>The full names of the named volumes that it mounts; a <see cref="Volumes.VolumeNameTemplate"/> is not expanded.</returns>
     public IEnumerable<string> VolumeNames() => Mounts.Where(m => m.Type is MountType.Volume).Select(m => m.Source).OfType<string>();
 
     /// <param name="volume">Full name.</param>
-    public bool MountsVolume(string volume) => VolumeNames().Contains(volume);
+    public bool MountsVolume(string volume) => VolumeNames().Any(name => Volumes.VolumeNameTemplate.Matches(name, volume));
 }
 
 /// <summary>

@@ -69,6 +69,9 @@ public sealed record Service(
     /// <summary>The container of this one command starts once a client has attached to it, so that none of its output is missed.</summary>
     public bool AwaitsClient { get; init; }
 
+    /// <summary>The paths at which its image has declared volumes, as far as nodes have reported them.</summary>
+    public IReadOnlyList<string> ImageVolumePaths { get; init => field = value ?? []; } = [];
+
     /// <summary>Round robin continues with the node after this name.</summary>
     public string? RoundRobinCursor { get; init; }
 
@@ -129,6 +132,17 @@ public sealed record Service(
     public int? ServingRevision => Release.Strategy == ReleaseStrategy.BlueGreen && Rollout is { } rollout && rollout.ToRevision == Revision
         ? rollout.StepReachedAt is null ? rollout.FromRevision : rollout.ToRevision
         : null;
+
+    /// <summary>Returns the paths of the <see cref="AnonymousVolume"/>s of its containers. Jobs keep none.</summary>
+    public IEnumerable<string> GetAnonymousPaths(ContainerSpec container) =>
+        FileSpec.Mode.IsJob || HasNoVolumes(container) ? [] : AnonymousVolume.GetPaths(container, ImageVolumePaths);
+
+    /// <summary>Returns the names of all volumes of its containers, named and anonymous; templates are not expanded.</summary>
+    public IEnumerable<string> GetVolumes(ContainerSpec container) => HasNoVolumes(container)
+        ? []
+        : container.VolumeNames().Union(GetAnonymousPaths(container).Select(path => AnonymousVolume.GetNameTemplate(FullName, path)));
+
+    private bool HasNoVolumes(ContainerSpec container) => container.Mounts.Count == 0 && ImageVolumePaths.Count == 0;
 
     public bool IsHalted => HaltedRevision == Revision;
 

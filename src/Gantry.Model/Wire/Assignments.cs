@@ -85,6 +85,12 @@ public sealed record AssignedTask(
     /// <inheritdoc cref="Stacks.Stack.PlainNetworks"/>
     public IReadOnlyList<string>? PlainNetworks { get; init; }
 
+    /// <summary>Its <see cref="AnonymousVolume"/>s are named after its slot, so that the next task gets them.</summary>
+    public bool KeepsAnonymousVolumes { get; init; }
+
+    /// <summary>It must not start while a container that it replaces still writes to one of its volumes or folders.</summary>
+    public bool NeedsExclusiveStorage { get; init; }
+
     /// <summary>12 letters of the id: enough to be unique on a node, and short enough to read.</summary>
     private const int IdLettersInNames = 12;
 

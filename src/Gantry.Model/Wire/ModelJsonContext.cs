@@ -63,6 +63,8 @@ namespace Gantry.Model.Wire;
 [JsonSerializable(typeof(ImageOfferResponse))]
 [JsonSerializable(typeof(ImageTransferResult))]
 [JsonSerializable(typeof(VolumeOperationResult))]
+[JsonSerializable(typeof(VolumeCopy))]
+[JsonSerializable(typeof(VolumeCopyPass))]
 [JsonSerializable(typeof(IReadOnlyList<VolumeDiskUsage>))]
 [JsonSerializable(typeof(NodeNetworkStatus))]
 [JsonSerializable(typeof(StoredIngressCertificate))]

@@ -45,6 +45,9 @@ public sealed record NodeReport(NodeId NodeId, ReportedNodeProperties Facts, Nod
     /// </summary>
     public IReadOnlyList<VolumeSpec>? MadeVolumes { get; init; }
 
+    /// <summary>See <see cref="Node.VolumeCopies"/>. Null while the engine does not respond.</summary>
+    public IReadOnlyList<VolumeCopy>? VolumeCopies { get; init; }
+
     /// <summary>All images on its engine. Null: unchanged since the last report of this session.</summary>
     public IReadOnlyList<NodeImage>? Images { get; init; }
 

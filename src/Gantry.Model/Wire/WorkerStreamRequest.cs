@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Json;
 using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Model.Wire;
 
@@ -23,7 +24,7 @@ public sealed record WorkerStreamRequest(string Id, WorkerStreamType Kind, TaskI
     /// <summary>Full name of the volume to read or write.</summary>
     public string? Volume { get; init; }
 
-    /// <summary>Writes the volume even while containers use it.</summary>
+    /// <summary>Writes the volume even while containers use it; removes a stale copy even if Gantry did not create it.</summary>
     public bool IsForced { get; init; }
 
     /// <summary>Pauses the containers that use the volume while it is read.</summary>
@@ -34,6 +35,18 @@ public sealed record WorkerStreamRequest(string Id, WorkerStreamType Kind, TaskI
 
     /// <summary>Also measures the volumes, which takes long.</summary>
     public bool IsMeasured { get; init; }
+
+    /// <summary>Names or name templates of the volumes to inspect.</summary>
+    public IReadOnlyList<string> Volumes { get; init => field = value ?? []; } = [];
+
+    /// <summary>How to create <see cref="Volume"/> if it is missing, and whether it is current on the node. Null: unknown.</summary>
+    public VolumeSpec? VolumeSpec { get; init; }
+
+    /// <summary>Disk space that the volume of a move takes.</summary>
+    public long RequiredBytes { get; init; }
+
+    /// <summary>The task whose image the node gets.</summary>
+    public AssignedTask? Task { get; init; }
 }
 
 [JsonConverter(typeof(TolerantEnumConverter<WorkerStreamType>))]
@@ -81,11 +94,26 @@ public enum WorkerStreamType
     /// <summary>Removes <see cref="WorkerStreamRequest.Volume"/> with its data, and ends with a <see cref="VolumeOperationResult"/>.</summary>
     RemoveVolume,
 
-    /// <summary>Sends a list of <see cref="Volumes.VolumeDiskUsage"/>, one for each volume of the node.</summary>
+    /// <summary>Sends a list of <see cref="VolumeDiskUsage"/>, one for each volume of the node.</summary>
     VolumeUses,
 
     /// <summary>Sends a <see cref="Networks.NodeNetworkStatus"/>.</summary>
     NetworkStatus,
+
+    /// <summary>
+    /// Sends a list of <see cref="VolumeDiskUsage"/> for those of <see cref="WorkerStreamRequest.Volumes"/> that the node
+    /// has, and makes it report its volumes at once.
+    /// </summary>
+    InspectVolumes,
+
+    /// <summary>The source of a move, see <see cref="VolumeCopyPass"/>.</summary>
+    SendVolumeCopy,
+
+    /// <summary>The target of a move, see <see cref="VolumeCopyPass"/>.</summary>
+    ReceiveVolumeCopy,
+
+    /// <summary>Gets the image of <see cref="WorkerStreamRequest.Task"/>, and ends with a <see cref="VolumeOperationResult"/>.</summary>
+    PrepareImage,
 }
 
 /// <summary>Selects part of a task's output.</summary>
@@ -104,6 +132,9 @@ public sealed record VolumeOperationResult(string? Problem = null)
 
     /// <summary>The containers that use the volume are paused, as requested. Workers of older versions cannot do that.</summary>
     public bool IsPaused { get; init; }
+
+    /// <summary>What the user should know although it succeeded; null if there is nothing.</summary>
+    public string? Warning { get; init; }
 
     /// <summary>Name of the WebSocket sub-protocol over which clients restore volumes.</summary>
     public const string Protocol = "gantry.volume.v1";

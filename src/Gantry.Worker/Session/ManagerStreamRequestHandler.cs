@@ -17,7 +17,7 @@ internal sealed partial class ManagerStreamRequestHandler(
     private const int LongestReason = 500;
 
     private readonly ConcurrentDictionary<string, Task> _open = new();
-    private readonly VolumeDiskUsageReader _volumeUses = new(node.Engine, time);
+    private readonly VolumeStreamHandler _volumes = new(node, time);
 
     public void Answer(WorkerStreamRequest request, CancellationToken ct) => _open[request.Id] = RunAsync(request, ct);
 
@@ -40,19 +40,17 @@ internal sealed partial class ManagerStreamRequestHandler(
                 case WorkerStreamType.TryLogin:
                     await TryLoginAsync(request, stream, ct);
                     break;
-                case WorkerStreamType.ResolveImage or WorkerStreamType.PruneImages or WorkerStreamType.VolumeUses or WorkerStreamType.NetworkStatus:
+                case WorkerStreamType.ResolveImage or WorkerStreamType.PruneImages or WorkerStreamType.NetworkStatus:
                     await stream.WriteAsync(await ReadAsync(request, ct), ct);
                     break;
-                case WorkerStreamType.SendImage or WorkerStreamType.SendVolume:
-                    await SendAsync(request, stream, ct);
+                case WorkerStreamType.SendImage:
+                    await node.Images.Transfers.SendAsync(request.Image ?? "", stream, ct);
                     break;
-                case WorkerStreamType.ReceiveImage or WorkerStreamType.ReceiveVolume:
-                    await ReceiveAsync(request, stream, ct);
+                case WorkerStreamType.ReceiveImage:
+                    await node.Images.ReceiveAsync(request.Image, stream, ct);
                     break;
-                case WorkerStreamType.RemoveVolume:
-                    await RemoveVolumeAsync(request.Volume ?? "", stream, ct);
-                    break;
-                case WorkerStreamType.Presence or WorkerStreamType.Unrecognized:
+                default:
+                    await _volumes.RunAsync(request, stream, ct);
                     break;
             }
         }
@@ -72,23 +70,9 @@ internal sealed partial class ManagerStreamRequestHandler(
     }
 
     private async Task<byte[]> ReadAsync(WorkerStreamRequest request, CancellationToken ct) =>
-        request.Kind == WorkerStreamType.VolumeUses ? JsonWithoutDefaults.WriteBytes(await _volumeUses.ReadAsync(request.IsMeasured, ct))
-        : request.Kind == WorkerStreamType.NetworkStatus ? JsonWithoutDefaults.WriteBytes(await network.ReadAsync(ct))
+        request.Kind == WorkerStreamType.NetworkStatus ? JsonWithoutDefaults.WriteBytes(await network.ReadAsync(ct))
         : request.Kind == WorkerStreamType.PruneImages ? JsonWithoutDefaults.WriteBytes(await images.PruneAsync(request.IsDryRun, ct))
         : JsonWithoutDefaults.WriteBytes(await ResolveAsync(request, ct));
-
-    private Task SendAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct) => request.Volume is { } volume
-        ? node.VolumeContents.SendAsync(volume, request.IsPaused, request.MustBePlain, stream, ct)
-        : node.Images.Transfers.SendAsync(request.Image ?? "", stream, ct);
-
-    private Task ReceiveAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct) => request.Volume is { } volume
-        ? node.VolumeContents.ReceiveAsync(volume, request.IsForced, request.MustBePlain, stream, ct)
-        : node.Images.ReceiveAsync(request.Image, stream, ct);
-
-    private async Task RemoveVolumeAsync(string volume, Stream stream, CancellationToken ct)
-    {
-        await stream.WriteMessageAsync(new VolumeOperationResult(await node.Volumes.RemoveNamedAsync(volume, ct)), ct);
-    }
 
     private async Task TryLoginAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
     {

@@ -37,6 +37,7 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
             ForeignVolumes = volumes?.Foreign,
             MadeNetworks = networks?.Made,
             MadeVolumes = volumes?.Made,
+            VolumeCopies = volumes?.Copies,
         };
     }
 

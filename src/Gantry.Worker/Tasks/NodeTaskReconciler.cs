@@ -46,6 +46,7 @@ internal sealed partial class NodeTaskReconciler(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        node.Handover.FindDesired = id => Find(id)?.Wanted.Desired;
         var (ticking, published) = (TickAsync(stoppingToken), FollowPublishedAsync(stoppingToken));
         await foreach (var input in _inputs.Reader.ReadAllAsync(stoppingToken))
         {

@@ -1,6 +1,7 @@
 using Gantry.Model.Faults;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
@@ -17,15 +18,16 @@ namespace Gantry.Worker.Tasks;
 internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
 {
     /// <param name="progress">Called with the current step, for people.</param>
+    /// <param name="waiting">Called with the volume that it waits for, for people.</param>
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
-    public async Task<PreparedContainer> RunAsync(AssignedTask task, Action<string> progress, CancellationToken ct)
+    public async Task<PreparedContainer> RunAsync(AssignedTask task, Action<string> progress, Action<string> waiting, CancellationToken ct)
     {
         RefuseUngranted(task);
         foreach (var attachment in task.Container.Networks)
             await node.Networks.EnsureAsync(attachment.Network, mustBePlain: task.PlainNetworks?.Contains(attachment.Network) is true, ct);
 
         foreach (var volume in task.Container.VolumeNames())
-            await node.Volumes.EnsureAsync(volume, mustBePlain: task.PlainVolumes?.Contains(volume) is true, ct);
+            await node.Volumes.EnsureAsync(volume, mustBePlain: task.PlainVolumes?.Any(name => VolumeNameTemplate.Matches(name, volume)) is true, waiting, ct);
 
         task = task with { Container = await TaskPlaceholderExpander.FillAsync(task, node.Self, node.Engine, ct) };
         task = task with { Container = await node.Files.MountAsync(task, node.Self, node.Engine, ct) };
@@ -33,12 +35,12 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
             task = task with { Container = task.Container with { Namespaces = task.Container.Namespaces?.Joining(host), VolumesFrom = VolumesOf(task.Container, host) } };
         try
         {
-            return await MakeAsync(task, progress, ct);
+            return await MakeAsync(task, progress, waiting, ct);
         }
         catch (EngineException gone) when (gone.IsNotFound && gone.Reason.Contains("No such image", StringComparison.Ordinal))
         {
             // Somebody removed the image after it was checked. Try once more, which pulls it.
-            return await MakeAsync(task, progress, ct);
+            return await MakeAsync(task, progress, waiting, ct);
         }
     }
 
@@ -53,11 +55,27 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
     private static string? VolumesOf(ContainerSpec spec, string host) =>
         spec.VolumesFrom is null ? null : spec.VolumesFrom.EndsWith(":ro", StringComparison.Ordinal) ? $"{host}:ro" : host;
 
-    private async Task<PreparedContainer> MakeAsync(AssignedTask task, Action<string> progress, CancellationToken ct)
+    private async Task<PreparedContainer> MakeAsync(AssignedTask task, Action<string> progress, Action<string> waiting, CancellationToken ct)
     {
         var image = await node.Images.EnsureAsync(task.Image, task.Container, progress, ct, task.ImageContent);
         Failpoint.Pass("worker.before-create");
-        return await node.Volumes.MountAsync(task.Container.VolumeNames(), () => MakeAsync(task, image, ct), ct);
+        var mounted = task;
+        foreach (var path in GetAnonymousPaths(task, image))
+            mounted = await MountAnonymousAsync(mounted, path, waiting, ct);
+        var prepared = await node.Volumes.MountAsync(mounted.Container.VolumeNames(), () => MakeAsync(mounted, image, ct), ct);
+        return prepared with { Warnings = [.. prepared.Warnings, .. DescribeImageVolumes(task, image)] };
+    }
+
+    private static IEnumerable<string> GetAnonymousPaths(AssignedTask task, ImageDetails image) =>
+        task.KeepsAnonymousVolumes ? AnonymousVolume.GetPaths(task.Container, image.Config?.Volumes?.Keys ?? []).Order(StringComparer.Ordinal) : [];
+
+    private async Task<AssignedTask> MountAnonymousAsync(AssignedTask task, string path, Action<string> waiting, CancellationToken ct)
+    {
+        var spec = AnonymousVolume.CreateSpec(task.Stack, task.Service, task.Container, path);
+        spec = spec with { Name = VolumeNameTemplate.Expand(spec.Name, task.Slot, node.Self.Id), Stack = task.Stack };
+        await node.Volumes.EnsureAnonymousAsync(spec, waiting, ct);
+        var mount = AnonymousVolume.FindMount(task.Container, path) ?? new Mount(MountType.Volume, null, path);
+        return task with { Container = task.Container with { Mounts = [.. task.Container.Mounts.Where(m => m != mount), mount with { Source = spec.Name }] } };
     }
 
     private async Task<PreparedContainer> MakeAsync(AssignedTask task, ImageDetails image, CancellationToken ct)
@@ -66,7 +84,7 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
         try
         {
             var (id, warnings) = await CreateAsync(task, image, ct);
-            return new PreparedContainer(id, IdentityOf(task.Image, image), [.. warnings, .. UnmountedVolumesOf(image, task.Container)], turn) { ImageContent = ImageContentHash.HashOf(image) };
+            return new PreparedContainer(id, IdentityOf(task.Image, image), warnings, turn) { ImageContent = ImageContentHash.HashOf(image) };
         }
         catch
         {
@@ -122,12 +140,11 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
         }
     }
 
-    // Docker Compose hands such a volume on to the next container, so many files do not name it. A mount above it does not hold its data.
-    private static IEnumerable<string> UnmountedVolumesOf(ImageDetails image, ContainerSpec container) =>
-        from path in container.VolumesFrom is null ? image.Config?.Volumes?.Keys ?? [] : []
-        where !container.Mounts.Any(m => m.Target.TrimEnd('/') == path.TrimEnd('/'))
-        orderby path
-        select $"The image has a volume at {path}, and the service mounts nothing there: every new task starts with an empty one. To keep the data, mount a named volume at exactly this path.";
+    // Nothing in the compose file shows that the service is tied to a node.
+    private static IEnumerable<string> DescribeImageVolumes(AssignedTask task, ImageDetails image) =>
+        from path in GetAnonymousPaths(task, image)
+        where AnonymousVolume.FindMount(task.Container, path) is null
+        select $"The image has a volume at {path}, and the service mounts nothing there: each replica keeps its data in a volume of its own, and stays on the node that has it. Mount a named volume at this path to choose its name, or a tmpfs if the data is not needed.";
 
     private List<string> Resolvers(AssignedTask task) =>
         [.. task.Container.Networks.Select(n => node.Networks.GatewayOf(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];
@@ -196,7 +213,7 @@ internal static class TaskPlaceholderExpander
     private static IEnumerable<string> TextsOf(ContainerSpec spec) =>
         spec.Environment.Values.Append(spec.Hostname ?? "").Concat(spec.Mounts.Where(IsFilled).Select(m => m.Source ?? ""));
 
-    // Volume names are the same for all tasks, so only bind mounts can have templates.
+    // The manager has expanded the names of volumes.
     private static bool IsFilled(Mount mount) => mount is { Type: MountType.Bind, Source: not null };
 
     /// <returns>The values of <see cref="SwarmPlaceholderExpander.Fields"/>.</returns>

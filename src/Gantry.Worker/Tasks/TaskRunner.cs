@@ -144,8 +144,7 @@ internal sealed partial class TaskRunner(
                 using (var made = await PrepareAsync(ct))
                     return made is null || await AdvanceAsync(made, ct);
             case TaskRunnerStep.Start:
-                using (turn is null ? await node.Turns.TakeAsync(ct) : null)
-                    await StartAsync(ct);
+                await StartAsync(turn, ct);
                 return true;
             case TaskRunnerStep.Stop:
                 await _drain.RunAsync(() => _wanted, _container, ct);
@@ -264,7 +263,7 @@ internal sealed partial class TaskRunner(
             if (_wanted.Desired >= DesiredTaskState.Shutdown)
                 return null;
             Report(_observed with { State = TaskState.Preparing, Message = "Preparing the container.", PullingSince = null }, isUrgent: false);
-            var prepared = await _preparation.RunAsync(_wanted, ReportProgress, preparing.Token);
+            var prepared = await _preparation.RunAsync(_wanted, ReportProgress, ReportProblem, preparing.Token);
             Failpoint.Pass("worker.after-create");
             _container = new ObservedTaskContainer(prepared.Id, ContainerPhase.Created);
             _observed = prepared.SeenBy(_observed with { State = TaskState.Preparing, PullingSince = null });
@@ -287,8 +286,16 @@ internal sealed partial class TaskRunner(
         }
     }
 
-    private async Task StartAsync(CancellationToken ct)
+    private async Task StartAsync(IDisposable? turn, CancellationToken ct)
     {
+        if (await node.Handover.FindBlockerAsync(_wanted, ct) is { } blocker)
+        {
+            ReportProblem(blocker);
+            await _wake.TakeAsync(StorageHandoverCheck.Interval, time, ct);
+            return;
+        }
+
+        using var ownTurn = turn is null ? await node.Turns.TakeAsync(ct) : null;
         _observed = _observed with { State = TaskState.Starting };
         try
         {
@@ -367,16 +374,13 @@ internal sealed partial class TaskRunner(
     private bool IsKnown(ObservedTaskStatus seen) =>
         _isTold ? seen.SaysTheSameAs(_observed) : _observed.State.IsTerminal() && _wanted.Observed.IsTerminal() && !seen.IsContainerGone;
 
-    private void ReportProgress(string text)
-    {
-        var now = time.GetUtcNow();
-        Report(_observed with { State = TaskState.Preparing, Message = text, At = now, PullingSince = _observed.PullingSince ?? now }, isUrgent: false);
-    }
+    private void ReportProgress(string text) => Report(
+        _observed with { State = TaskState.Preparing, Message = text, At = time.GetUtcNow(), PullingSince = _observed.PullingSince ?? time.GetUtcNow() }, isUrgent: false);
 
     // Until the container was inspected, a report would overwrite what the manager knows.
     private void ReportProblem(string message)
     {
-        if (_isTold || _container is null)
+        if ((_isTold || _container is null) && message != _observed.Message)
             Report(_observed with { Message = message, At = time.GetUtcNow() }, isUrgent: true);
     }
 

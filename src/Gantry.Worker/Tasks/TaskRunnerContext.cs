@@ -6,6 +6,7 @@ using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Probes;
+using Gantry.Worker.Volumes;
 
 namespace Gantry.Worker.Tasks;
 
@@ -27,6 +28,8 @@ internal sealed record TaskRunnerContext(
     public required TaskSecretFiles Files { get; init; }
 
     public VolumeArchiver VolumeContents { get; init; } = new(Engine, Volumes, Path.GetTempPath());
+
+    public StorageHandoverCheck Handover { get; } = new(Engine, ClusterId);
 
     /// <summary>The containers that published ports lead to.</summary>
     public PublishedBackendAddresses Published { get; init; } = new();

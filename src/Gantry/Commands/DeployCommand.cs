@@ -58,8 +58,17 @@ internal static class DeployCommand
         List<(string, string)> headers = [("Idempotency-Key", RandomNumberGenerator.GetHexString(32, lowercase: true))];
         if (!session.Get(session.Common.Yes))
         {
-            var preview = await session.Api.CallAsync(
-                ApiRequest.Put(ApiPathBuilder.With(path, ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest), ApiJsonContext.Default.StackChangeResponse, ct);
+            var dryRun = ApiRequest.Put(ApiPathBuilder.With(path, ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest);
+            var preview = await session.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
+
+            // Without a terminal, the server refuses the deploy and lists the copies.
+            if (session.Environment.InIsTerminal && session.Printer.IsTerminal && preview.Plan.Volumes.Any(v => v.Candidates.Count > 0))
+            {
+                if (!await VolumeHomeCommands.ChooseCopiesAsync(session, preview, ct))
+                    return ExitCode.Error;
+                preview = await session.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
+            }
+
             if (!await AgreesAsync(session, preview, ct))
                 return ExitCode.Error;
 

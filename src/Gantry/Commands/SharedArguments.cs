@@ -51,7 +51,9 @@ internal sealed class SharedArguments(CliEnvironment environment, CompletionName
 
     public Option<string?> OfService(string description) => Named("--service", "SERVICE", description, CompletionNameKind.Service);
 
-    public Option<string?> OfNode(string description) => Named("--node", "NODE", description, CompletionNameKind.Node);
+    public Option<string?> OfNode(string description) => NodeOption("--node", description);
+
+    public Option<string?> NodeOption(string name, string description) => Named(name, "NODE", description, CompletionNameKind.Node);
 
     /// <summary><c>ls</c>, which is also <c>list</c>.</summary>
     public static Command List(string description) => new("ls", description) { Aliases = { "list" } };

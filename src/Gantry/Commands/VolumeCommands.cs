@@ -15,6 +15,9 @@ internal static class VolumeCommands
             CreateInspect(parts),
             VolumeBackupCommands.CreateBackup(parts),
             VolumeBackupCommands.CreateRestore(parts),
+            VolumeMoveCommand.Create(parts),
+            VolumeHomeCommands.CreateUse(parts),
+            VolumeHomeCommands.CreateReset(parts),
             VolumeRemovalCommands.CreateRm(parts),
             VolumeRemovalCommands.CreatePrune(parts));
 
@@ -29,7 +32,7 @@ internal static class VolumeCommands
                 new("DRIVER", (volume, _) => volume.Driver),
                 new("STACK", (volume, _) => volume.Stack ?? ""),
                 .. isMeasured ? [new ListTableColumn<VolumeItem>("SIZE", (volume, _) => volume.Bytes is { } bytes ? ByteSizeFormatter.Text(bytes) : "-")] : Array.Empty<ListTableColumn<VolumeItem>>(),
-                new("NODES", (volume, _) => string.Join(", ", volume.Nodes)),
+                new("NODES", (volume, _) => FormatNodes(volume)),
                 new("USED BY", (volume, _) => string.Join(", ", volume.UsedBy)),
             ],
             new Dictionary<string, FilterKeyDefinition<VolumeItem>>
@@ -37,10 +40,18 @@ internal static class VolumeCommands
                 ["name"] = new(volume => [volume.Name]),
                 ["driver"] = new(volume => [volume.Driver]),
                 ["stack"] = new(volume => [volume.Stack ?? ""]),
-                ["node"] = new(volume => volume.Nodes),
+                ["node"] = new(volume => [.. volume.Nodes, .. volume.StaleNodes]),
             }),
         ApiJsonContext.Default.ListResponseVolumeItem,
         ApiJsonContext.Default.WatchEventVolumeItem);
+
+    private static string FormatNodes(VolumeItem volume)
+    {
+        var nodes = string.Join(", ", volume.Nodes.Concat(volume.StaleNodes.Select(node => $"{node} (stale)")));
+        return volume.Move is { Message: null } move ? $"{nodes}; moving to {move.To}"
+            : volume.Problem is not null ? $"{nodes}; unusable, see inspect".TrimStart(';', ' ')
+            : nodes;
+    }
 
     private static Command CreateLs(SharedArguments parts)
     {
@@ -137,7 +148,7 @@ internal static class VolumeBackupCommands
     {
         var (volume, file) = (parts.Volume(), FileOf("File to write, s3://BUCKET/KEY, or - for standard output (default: VOLUME.tar)"));
         var endpoint = EndpointOption();
-        var node = parts.OfNode("Node to read the volume from, if several nodes have a volume with this name");
+        var node = parts.OfNode("Node to read the volume from (default: the one with the current data)");
         var pause = new Option<bool>("--pause") { Description = "Pause the containers that use the volume during the backup" };
         var command = new Command("backup", "Save the content of a volume as a tar file with a checksum. Files that are written during the backup may be incomplete; use --pause to prevent this. "
             + "To back up a database, stop it first or use its own dump command");
@@ -156,19 +167,22 @@ internal static class VolumeBackupCommands
     {
         var (volume, file) = (parts.Volume(), FileOf("Backup to read: a file, s3://BUCKET/KEY, or - for standard input (default: VOLUME.tar)"));
         var endpoint = EndpointOption();
-        var node = parts.OfNode("Node to write the volume to, if no node or several nodes have a volume with this name");
+        var node = parts.OfNode("Node to write the volume to (default: the one with the current data). On another node, the result is a stale copy that no service uses");
+        var use = new Option<bool>("--use") { Description = "Make the restored copy the current one, like 'gantry volume use'" };
         var force = new Option<bool>("--force") { Description = "Restore the volume even if services use it" };
         var command = new Command("restore", "Replace the content of a volume with a backup. If the backup is damaged, nothing is changed");
-        return command.With(volume, file, node, endpoint, force, parts.Common.Yes, parts.Common.Silent).Does(parts, async (session, ct) =>
+        return command.With(volume, file, node, endpoint, force, use, parts.Common.Yes, parts.Common.Silent).Does(parts, async (session, ct) =>
         {
             var name = session.Get(volume);
             var place = new BackupLocation(session.Get(file) ?? $"{name}.tar", session.Get(endpoint), session.Environment);
             await using var from = await place.OpenAsync(ct);
-            if (!session.Get(parts.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, $"Replace all data in volume {name}?", ct))
+            if (!session.Get(parts.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, $"Replace all data in volume {name}{(session.Get(node) is { } on ? $" on node {on}" : "")}?", ct))
                 return ExitCode.Error;
-            var holder = await new VolumeBackupClient(session.Api).RestoreAsync(name, session.Get(node), session.Get(force), from, ct);
+            var result = await new VolumeBackupClient(session.Api).RestoreAsync(name, session.Get(node), session.Get(force), from, ct);
+            if (session.Get(use))
+                await VolumeHomeCommands.UseAsync(session, name, result.Node ?? "", ct);
             if (!session.Get(parts.Common.Silent))
-                session.Printer.Note($"Restored volume {name} on node {holder}.");
+                session.Printer.Note($"Restored volume {name} on node {result.Node}. {(session.Get(use) ? "This copy is now the current one." : result.Warning)}".TrimEnd());
             return ExitCode.Ok;
         });
     }
@@ -191,8 +205,8 @@ internal static class VolumeRemovalCommands
     public static Command CreateRm(SharedArguments parts)
     {
         var volumes = SharedArguments.Several(parts.Volume());
-        var node = parts.OfNode("Only remove the volumes from this node (default: from all nodes)");
-        var command = new Command("rm", "Remove one or more volumes and their data. The volumes must not be used by any service") { Aliases = { "remove" } };
+        var node = parts.OfNode("Only remove the copy on this node, for example a stale one (default: all copies)");
+        var command = new Command("rm", "Remove one or more volumes and their data. No service may use the data") { Aliases = { "remove" } };
         return command.With(volumes, node, parts.Common.Yes, parts.Common.DryRun).Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(volumes), async name =>
         {
             // The preview refuses mistyped and used ones before the question.
@@ -228,7 +242,7 @@ internal static class VolumeRemovalCommands
 
     private static async Task<int> RemoveAllAsync(CommandContext session, List<VolumeItem> volumes, string? node, CancellationToken ct)
     {
-        var texts = volumes.Select(v => $"{v.Name} from {string.Join(", ", v.Nodes)}").ToList();
+        var texts = volumes.Select(v => $"{v.Name} from {string.Join(", ", v.Nodes.Union(v.StaleNodes))}").ToList();
         if (session.IsDryRun)
         {
             texts.ForEach(t => session.Printer.Line($"Would remove volume {t}."));

@@ -32,6 +32,7 @@ internal sealed class ManagerComponents
             new ReconcileLoop(store, (tx, look, now) => ReconcileRound.Advance(tx, look, now, ids, time.RunsSince, placer), time, logs.CreateLogger<ReconcileLoop>()),
             new NodeFailureDetector(store, pulse, time, logs.CreateLogger<NodeFailureDetector>()),
             new ResourceUsageRecorder(store, Usages, time, logs.CreateLogger<ResourceUsageRecorder>()),
+            new VolumeMoveLoop(store, Sessions.OpenAsync, time, logs.CreateLogger<VolumeMoveLoop>()),
             new CaRotationLoop(store, authority, time, logs.CreateLogger<CaRotationLoop>()),
             new IngressCertificateRenewalLoop(store, box, acme, time, logs.CreateLogger<IngressCertificateRenewalLoop>()),
             new EventSealer(store, seals, time, logs.CreateLogger<EventSealer>()),

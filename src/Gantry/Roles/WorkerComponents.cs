@@ -11,6 +11,7 @@ using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Probes;
 using Gantry.Worker.Session;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

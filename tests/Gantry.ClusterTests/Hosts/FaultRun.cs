@@ -21,8 +21,8 @@ internal sealed class FaultRun : IAsyncDisposable
     // One a machine. Those of a victim go where the victim before was, all to one engine, and have two seconds to start there.
     private const int Replicas = 4;
 
-    /// <summary>A volume without a name, which goes with its container.</summary>
-    private const string Scratch = "\n    volumes: [/scratch]";
+    /// <summary>A volume without a name. Below <c>/tmp</c> it goes with its container, and does not keep the replica on its node.</summary>
+    private const string Scratch = "\n    volumes: [/tmp/scratch]";
 
     private static readonly TimeSpan OrphansGoneWithin = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ForgivenWithin = TimeSpan.FromSeconds(90);

@@ -153,11 +153,19 @@ public sealed class PageTests
         await Button("Save").ClickAsync();
         await page.GetByRole(AriaRole.Cell, new() { Name = "2", Exact = true }).WaitForAsync();
 
+        // The volume moves to m2, and leaves a stale copy behind.
+        if ((await cluster.GantryAsync(Ct, "service", "ps", "shop_db")).Output.Contains(" m2 ", StringComparison.Ordinal))
+            (await cluster.GantryAsync(Ct, "volume", "move", "shop_data", "--to", "m3")).Expect(0);
+        await browser.OpenAsync("volumes");
+        await page.GetByLabel("Move shop_data to").SelectOptionAsync("m2");
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Move", Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { NameRegex = new("^Delete the copy of shop_data on m[13]$") }).ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete copy" }).ClickAsync();
+        await page.GetByText("stale copy on").WaitForAsync(new() { State = WaitForSelectorState.Detached });
+
         await browser.OpenAsync("nodes/m2");
         await Button("Drain").ClickAsync();
-        await page.GetByRole(AriaRole.Dialog).WaitForAsync();
-        if ((await cluster.GantryAsync(Ct, "service", "ps", "shop_db")).Output.Contains(" m2 ", StringComparison.Ordinal))
-            await page.GetByText("The data of shop_db is on this node only").WaitForAsync();
+        await page.GetByText("The data of shop_db is on this node only").WaitForAsync();
         problems.AddRange(await browser.InspectAsync("busy-dialog"));
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Drain" }).ClickAsync();
         await Heading("still to leave").WaitForAsync();
@@ -187,7 +195,7 @@ public sealed class PageTests
         await Button("Log out").ClickAsync();
         await Heading("Log in to Gantry").WaitForAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
-        Assert.Contains("gantry node drain m2", browser.Commands.Keys);
+        Assert.Contains("gantry node drain m2 --force", browser.Commands.Keys);
         problems.AddRange(browser.CommandProblems);
         Assert.True(problems.Count == 0, string.Join("\n", problems));
 

@@ -1,4 +1,5 @@
 using Gantry.ClusterTests.Testing;
+using Gantry.Model.Faults;
 
 namespace Gantry.ClusterTests.Hosts;
 
@@ -10,6 +11,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-worker-");
     private readonly GantryProcess _process;
     private readonly string[] _first;
+    private string _failpoint = "";
 
     /// <summary>Starts it and does not wait.</summary>
     /// <param name="join">Where the server is.</param>
@@ -42,6 +44,14 @@ internal sealed class WorkerProcess : IAsyncDisposable
     /// <summary>Starts it on the same data and does not wait.</summary>
     public void StartAgain() => Launch();
 
+    /// <inheritdoc cref="ServerProcess.StartToDie"/>
+    public void StartToDie(string failpoint)
+    {
+        _failpoint = failpoint;
+        Launch();
+        _failpoint = "";
+    }
+
     /// <summary>As <see cref="StartAgain"/>, with the token of the first start, as a unit file has it.</summary>
     public void StartAgainAsAtFirst() => Launch(_first);
 
@@ -72,5 +82,5 @@ internal sealed class WorkerProcess : IAsyncDisposable
             "worker", "--data-dir", DataDirectory, "--engine", $"unix://{Machine.Engine.SocketPath}",
             .. DetectsAddress ? [] : (string[])["--advertise", Machine.Address], "--name", Machine.Name, "--dns-listen", "off", .. more,
         ],
-        new Dictionary<string, string> { ["GANTRY_CONFIG"] = Path.Combine(_folder.FullName, "config.yaml"), ["NOTIFY_SOCKET"] = NotifySocket ?? "" });
+        new Dictionary<string, string> { ["GANTRY_CONFIG"] = Path.Combine(_folder.FullName, "config.yaml"), ["NOTIFY_SOCKET"] = NotifySocket ?? "", [Failpoint.Variable] = _failpoint });
 }

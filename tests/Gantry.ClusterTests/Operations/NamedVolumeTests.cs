@@ -82,7 +82,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             var made = await IdentityAsync("volume", volume);
 
             // The worker tells with its next heartbeat what there is.
-            var used = $"volume {volume}: exists on here and was not created by Gantry: used as it is, never removed";
+            var used = $"volume {volume}: uses the existing volume on here, which was not created by Gantry and is never removed";
             await _server.UntilAsync(
                 async _ => (await GantryAsync("plan", "-f", $"{stack}.yaml", stack)).Contains(used, StringComparison.Ordinal), Eventually.Patience, used, Ct);
             await GantryAsync("deploy", "-f", $"{stack}.yaml", "--detach", stack);

@@ -7,6 +7,7 @@ using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Probes;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.DockerTests.Testing;

@@ -8,6 +8,7 @@ namespace Gantry.Tests.Cli;
 public sealed class DrainTests
 {
     private const string Update = "POST /v1/nodes/n1/update";
+    private const string Plan = "GET /v1/nodes/n1/drain-plan";
     private const string Leaving = "GET /v1/nodes/nnnnnnnnnnnnnnnn/leaving";
 
     private static readonly DrainBlockingTask Web = new(TaskId.Parse("aaaaaaaaaaaaaaaa"), "shop_web.1", "running", IsGone: false, HasNoPlace: false, "it is stopping");
@@ -22,7 +23,7 @@ public sealed class DrainTests
 
         Assert.Equal((0, "shop_web.1: it is stopping\nshop_web.1: still\nn1 is empty.\n"), (result.ExitCode, result.Out));
         Assert.Equal("warning: shop_db.1: it has stopped, but its replacement cannot be scheduled: n2: full.\n", result.Error);
-        Assert.Contains("\"availability\":\"drain\"", server.Requests[0].Body, StringComparison.Ordinal);
+        Assert.Contains("\"availability\":\"drain\"", server.Requests.Single(r => r.Call == Update).Body, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -40,7 +41,7 @@ public sealed class DrainTests
     [InlineData(true, 6)]
     public async Task At_its_deadline_it_says_what_is_left_and_why(bool hasNoPlace, int code)
     {
-        await using var server = new ScriptedServer();
+        await using var server = CreateServer();
         server.Json(Update, Canned.Node("n1"), ApiJsonContext.Default.NodeItem)
             .On(Leaving, (_, _, ct) => Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct))
             .Json(Leaving, Canned.List(Web with { HasNoPlace = hasNoPlace, Why = "its replacement has no place" }), ApiJsonContext.Default.ListResponseDrainBlockingTask);
@@ -67,14 +68,14 @@ public sealed class DrainTests
     [InlineData("node drain n1 --dry-run", "n1 would be draining.\n")]
     public async Task Without_waiting_the_node_is_not_watched(string line, string expected)
     {
-        await using var server = new ScriptedServer();
+        await using var server = CreateServer();
         var drained = Canned.Node("n1") with { Availability = Gantry.Model.Nodes.NodeAvailability.Drain };
         server.Json(Update, drained, ApiJsonContext.Default.NodeItem).Json($"{Update}?dryRun=true", drained, ApiJsonContext.Default.NodeItem);
 
         var result = await new CliRun(server).RunAsync(line.Split(' '));
 
         Assert.Equal((0, expected), (result.ExitCode, result.Out));
-        Assert.Single(server.Requests);
+        Assert.Single(server.Requests, r => r.Call != Plan);
     }
 
     private static async Task UntilAsync(Func<bool> isSo)
@@ -83,7 +84,9 @@ public sealed class DrainTests
             await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System, TestContext.Current.CancellationToken);
     }
 
-    private static ScriptedServer Server(DrainBlockingTask[] left, params string[] events) => new ScriptedServer()
+    private static ScriptedServer CreateServer() => new ScriptedServer().Json(Plan, new DrainPlan([], []), ApiJsonContext.Default.DrainPlan);
+
+    private static ScriptedServer Server(DrainBlockingTask[] left, params string[] events) => CreateServer()
         .Json(Update, Canned.Node("n1"), ApiJsonContext.Default.NodeItem)
         .Events(Leaving, events)
         .Json(Leaving, Canned.List(left), ApiJsonContext.Default.ListResponseDrainBlockingTask);

@@ -159,7 +159,7 @@ public sealed class ConsistencyTests
     [InlineData("networks: {a: {ipam: {config: [{subnet: 10.0.0.0/24, ip_range: 10.0.0.0}]}}}", "bad_subnet")]
     [InlineData("networks: {a: {enable_ipv4: false}}", "unsupported_value")]
     [InlineData("networks: {a: {name: 'a b'}}", "bad_name")]
-    [InlineData("volumes: {a: {name: 'a-{{.Task.Slot}}'}}", "unsupported_template")]
+    [InlineData("volumes: {a: {name: 'a-{{.Task.ID}}'}}", "unsupported_template")]
     [InlineData("volumes: {'-a': }", "bad_name")]
     [InlineData("secrets: {a: }", "no_source")]
     [InlineData("secrets: {a: {labels: [b=c]}}", "no_source")]

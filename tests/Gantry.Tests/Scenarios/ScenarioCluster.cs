@@ -32,6 +32,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private readonly IdGenerator _ids = IdGenerator.Seeded(1);
     private readonly StateStore _store;
     private readonly ScenarioWorkers _workers;
+    private readonly ScenarioVolumes _volumes;
     private readonly HashSet<string> _silent = [];
     private ScenarioManager _manager;
 
@@ -40,6 +41,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         _store = store;
         _manager = new ScenarioManager(store, _ids, _time);
         _workers = new ScenarioWorkers(store, _time, () => _manager.Inbox, node => store.Current.Find(node) is { } known && !_silent.Contains(known.Name));
+        _volumes = new ScenarioVolumes(store, _ids, () => Now, _silent);
     }
 
     public Snapshot State => _store.Current;
@@ -157,10 +159,18 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         ["show", "runs"] => Runs(),
         [("run" or "cancel" or "suspend" or "resume") and var verb, var service] => await OfJobAsync(verb, service, ct),
         ["show", "events"] => await EventsAsync(ct),
+        ["volume", .. var rest] => await RunVolumeCommandAsync(rest, ct),
         ["explain", var service] => Explained(service),
         ["leaving", var node] => Leaving(node),
         _ => throw new InvalidOperationException($"No such scenario command: {string.Join(' ', words)}"),
     };
+
+    private async Task<string> RunVolumeCommandAsync(string[] words, CancellationToken ct)
+    {
+        var answer = await _volumes.RunAsync(words, ct);
+        await SettleAsync(ct);
+        return answer;
+    }
 
     private async Task AddNodesAsync(int count, CancellationToken ct) =>
         await _store.UpdateAsync(
@@ -306,6 +316,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             await _manager.ListenAsync(_silent, ct);
             await _manager.Rounds.DecideAsync(ct);
             Seen?.Invoke(_store.Current);
+            await _volumes.StepAsync(ct);
             await _workers.StepAsync(ct);
             Seen?.Invoke(_store.Current);
             if (_store.Current.Revision != before)
@@ -360,7 +371,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
                 await ReportAsync(words[0], r => r with { Usage = r.Usage with { DiskUsedBytes = used } }, ct);
                 break;
             default:
-                await UpdateNodeAsync(words[0], new NodeUpdateRequest(verb == "drain" ? NodeAvailability.Drain : NodeAvailability.Active), ct);
+                await UpdateNodeAsync(words[0], new NodeUpdateRequest(verb == "drain" ? NodeAvailability.Drain : NodeAvailability.Active) { Force = words is [_, "force"] }, ct);
                 break;
         }
     }

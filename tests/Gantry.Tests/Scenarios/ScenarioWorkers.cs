@@ -1,5 +1,6 @@
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
@@ -72,6 +73,11 @@ internal sealed class ScenarioWorkers(StateStore store, TimeProvider time, Func<
             return task is { Desired: DesiredTaskState.Remove, Observed.IsContainerGone: false } ? task.Observed with { IsContainerGone = true } : null;
         if (task.Desired >= DesiredTaskState.Shutdown)
             return Now(task, TaskState.Shutdown, "Stopped.");
+        return task.State < TaskState.Ready && VolumeProblem.Find(store.Current, task) is not null ? null : Advance(task, image);
+    }
+
+    private ObservedTaskStatus? Advance(ServiceTask task, string image)
+    {
         return (task.State, image) switch
         {
             ( < TaskState.Ready, "missing") => Now(task, TaskState.Failed, "The engine could not pull 'missing'."),

@@ -3,6 +3,7 @@ using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Volumes;
 
 namespace Gantry.Tests.Worker;
 
@@ -53,7 +54,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     {
         Assert.Null(await RestoreAsync(await SealedAsync("a")));
         var (near, far) = DuplexStream.CreatePair();
-        var restoring = _worker.Node.VolumeContents.ReceiveAsync(Volume, isForced: false, mustBePlain: false, far, Ct);
+        var restoring = _worker.Node.VolumeContents.ReceiveAsync(new VolumeSpec(Volume), isForced: false, mustBePlain: false, far, Ct);
         await new ChunkedStreamWriter(near).WriteAsync((await SealedAsync("b")).AsMemory(0, 700), Ct);
         await near.DisposeAsync();
 
@@ -172,7 +173,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     private async Task<string?> RestoreAsync(byte[] archive, bool isForced = false, bool mustBePlain = false)
     {
         var (near, far) = DuplexStream.CreatePair();
-        var restoring = _worker.Node.VolumeContents.ReceiveAsync(Volume, isForced, mustBePlain, far, Ct);
+        var restoring = _worker.Node.VolumeContents.ReceiveAsync(new VolumeSpec(Volume), isForced, mustBePlain, far, Ct);
         var blocks = new ChunkedStreamWriter(near);
         await blocks.WriteAsync(archive, Ct);
         await blocks.EndAsync(Ct);

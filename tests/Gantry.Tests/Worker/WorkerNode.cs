@@ -13,6 +13,7 @@ using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Probes;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Worker;

@@ -34,6 +34,7 @@ internal static class WireSamples
         yield return ("ImageOfferResponse", new ImageOfferResponse(2) { IsKnown = true }, Nothing);
         yield return ("ImageOffer", new ImageOffer("sha256:aa", 50 << 20, ["sha256:bb"]) { From = node, Problem = "it has none" }, Nothing);
         yield return ("ImageTransferResult", new ImageTransferResult("sha256:aa", "the disk is full") { Node = "n1" }, Nothing);
+        yield return ("VolumeCopyPass", new VolumeCopyPass(IsFinal: true), Nothing);
         yield return ("VolumeOperationResult", new VolumeOperationResult("the disk is full") { Node = "n1" }, Nothing);
         yield return ("ImageTransferRequest", new ImageTransferRequest("shop/web:1") { IsOnlyIfLocal = true, Failed = [node] }, Nothing);
         yield return ("JoinResponse", new JoinResponse(node, "n1", "c1", "PEM", "PEM PEM", ["https://192.0.2.1:4000"]) { IssuedAt = Time }, Nothing);

@@ -60,6 +60,7 @@ internal static class ImageVolumeNetworkRoutes
             new ImageUploadRelay(api).RunAsync,
             HttpMethods.Get,
             HttpMethods.Connect);
+        routes.MapVolumeHomes(api);
         routes.List("/v1/volumes", "Returns the volumes of the cluster.", _ => volumes);
         routes.One(
             "/v1/volumes/{volume}",
@@ -69,7 +70,7 @@ internal static class ImageVolumeNetworkRoutes
         routes.Answer(
             HttpMethods.Delete,
             "/v1/volumes/{volume}",
-            new RouteMetadata(AccessLevel.Write, "Removes a volume and its data. Fails if a service uses the volume.")
+            new RouteMetadata(AccessLevel.Write, "Removes a volume and its data. Fails if a service uses the data; a stale copy can always be removed.")
             {
                 Response = typeof(VolumeItem),
                 Query = [("node", "Only remove the volume from this node (default: from all nodes).")],
@@ -80,8 +81,8 @@ internal static class ImageVolumeNetworkRoutes
                 var (name, state) = (request.Http.RouteText("volume"), api.Store.Current);
                 var item = volumes.Find(state, name) ?? throw Missing("volume", name);
                 var nodes = VolumeLocator.ToRemove(state, name, request.Http.QueryText("node"));
-                var removed = ChangeResponseMapper.Done(await api.Commands.RemoveVolume.RunAsync(name, nodes, request.Actor, request.IsDryRun, request.Aborted));
-                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item with { Nodes = removed }, ApiJsonContext.Default.VolumeItem));
+                var removed = ChangeResponseMapper.Done(await api.Commands.RemoveVolume.RunAsync(name, nodes, request.Caller, request.IsDryRun, request.Aborted));
+                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] }, ApiJsonContext.Default.VolumeItem));
             });
         routes.Read(
             "/v1/volume-uses",
@@ -97,7 +98,7 @@ internal static class ImageVolumeNetworkRoutes
                 Problems = [404, 409, 422, 503],
                 Query =
                 [
-                    ("node", "Node to read the volume from, if several nodes have a volume with this name."),
+                    ("node", "Node to read the volume from (default: the one with the current data)."),
                     ("pause", "If true, pauses the containers that use the volume while it is read."),
                 ],
             },
@@ -110,7 +111,7 @@ internal static class ImageVolumeNetworkRoutes
                 Problems = [404, 409, 422, 503],
                 Query =
                 [
-                    ("node", "Node to write the volume to, if no node or several nodes have a volume with this name."),
+                    ("node", "Node to write the volume to (default: the one with the current data). On another node, the result is a stale copy."),
                     ("force", "If true, replaces the content even if services use the volume."),
                 ],
             },

@@ -114,8 +114,9 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api)
         var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.QueryText("node"));
         if (!isForced && VolumeLocator.InUse(api.Store.Current, volume, node) is { } used)
             throw ApiProblemFactory.Refused(used);
+        var spec = VolumeLocator.GetSpecToRestore(api.Store.Current, volume, node);
         await using var worker = await api.Streams.OpenAsync(
-            node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume) { Volume = volume, IsForced = isForced, MustBePlain = MustBePlain(http, volume) }, ct);
+            node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume) { Volume = volume, VolumeSpec = spec, IsForced = isForced, MustBePlain = MustBePlain(http, volume) }, ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(VolumeOperationResult.Protocol);
         await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         await ClientUploadRelay.PassAsync(client, worker, async clientLeft =>
@@ -123,7 +124,8 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api)
             var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
             if (receipt.Problem is null)
                 await RecordAsync(volume, node, http.Caller.Actor, ct);
-            await client.WriteMessageAsync(receipt with { Node = node.Name }, ct);
+            var warning = spec.StaleUpTo is null ? null : $"The copy on {node.Name} is stale: no service uses it. To make it the current one, run: gantry volume use {volume} --node {node.Name}";
+            await client.WriteMessageAsync(receipt with { Node = node.Name, Warning = warning }, ct);
         }, api.Time, ct);
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
@@ -131,17 +133,12 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api)
     // The node may have a volume of this name that it has not reported yet.
     private bool MustBePlain(HttpContext http, string volume) => http.Caller.Access < AccessLevel.Operate && !StackHostPrivilegeDetector.OfVolume(api.Store.Current, volume).Any();
 
-    // Services go to the restored data, and not back to an older copy on a node that was lost.
     private async Task RecordAsync(string volume, Node node, Actor actor, CancellationToken ct)
     {
         var restored = new ClusterEvent(api.Time.GetUtcNow(), EventType.VolumeRestored, $"{actor} restored volume {volume} on node {node.Name} from a backup.") { NodeId = node.Id, Actor = actor.Name, Address = actor.Address };
-        await api.Store.UpdateAsync(
-            tx =>
-            {
-                if (tx.State.FindVolume(volume) is { } known && !known.Nodes.Contains(node.Id))
-                    tx.Put(known with { Nodes = [.. known.Nodes.Where(n => tx.State.Find(n) is { State: not NodeState.Down }), node.Id] });
-                tx.AddEvent(restored);
-            },
-            ct);
+        await api.Store.UpdateAsync(tx => tx.AddEvent(restored), ct);
+
+        // The user's next command may need the copy, which the node has reported as incomplete meanwhile.
+        await api.Commands.VolumeCopies.WaitForRestoreAsync(volume, node.Id, ct);
     }
 }

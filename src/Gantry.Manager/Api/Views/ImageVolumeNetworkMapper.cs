@@ -7,7 +7,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Api.Views;
 
-/// <summary>Converts images, volumes, networks and registries to their API representation. Pure.</summary>
+/// <summary>Converts images, networks and registries to their API representation. Pure.</summary>
 internal static class ImageVolumeNetworkMapper
 {
     /// <summary>The images that services run, then the others that nodes have.</summary>
@@ -53,26 +53,6 @@ internal static class ImageVolumeNetworkMapper
             image.Key.identity is not null && image.Any(i => i.revision is { IsLocalImage: true } or { Container.BuiltImage: not null }),
             [.. image.Select(i => i.service.FullName).Order(StringComparer.Ordinal)]);
 
-    public static IEnumerable<VolumeItem> Volumes(Snapshot state)
-    {
-        var users = UsersBy(state, s => s.Container.VolumeNames());
-        return state.Volumes
-            .Select(v => new VolumeItem(v.Name, v.Stack, v.Spec.Driver, v.Spec.External, [.. v.Nodes.Select(n => NameOf(state, n))], [.. users[v.Name]])
-            {
-                Drift = ByName(state, NetworkAndVolumeDriftDetector.Of(state, v.Spec)),
-            })
-            .Concat(KeptVolumes(state));
-    }
-
-    // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes report.
-    private static IEnumerable<VolumeItem> KeptVolumes(Snapshot state) =>
-        from node in state.Nodes
-        from made in node.MadeVolumes ?? []
-        where state.FindVolume(made.Name) is null
-        group (Node: node.Name, made.Driver) by made.Name into kept
-        orderby kept.Key
-        select new VolumeItem(kept.Key, null, kept.First().Driver, false, [.. kept.Select(k => k.Node).Order(StringComparer.Ordinal)], []) { Kept = true };
-
     public static IEnumerable<NetworkItem> Networks(Snapshot state) =>
         state.Networks.Select(n => new NetworkItem(
             n.Name,
@@ -89,13 +69,7 @@ internal static class ImageVolumeNetworkMapper
     public static IEnumerable<RegistryItem> Registries(Snapshot state) =>
         state.Registries.Select(r => new RegistryItem(r.Host, r.Username, r.UpdatedAt));
 
-    private static ILookup<string, string> UsersBy(Snapshot state, Func<ServiceSpec, IEnumerable<string>> used) =>
-        state.Services.Where(s => !s.IsRemoved && !JobRunQueries.IsFinishedCommand(state, s))
-            .SelectMany(s => used(s.Spec).Distinct().Select(name => (name, s.FullName)))
-            .OrderBy(u => u.FullName, StringComparer.Ordinal)
-            .ToLookup(u => u.name, u => u.FullName);
-
-    private static Dictionary<string, string> ByName(Snapshot state, IReadOnlyDictionary<NodeId, string> ofNodes) =>
+    public static Dictionary<string, string> ByName(Snapshot state, IReadOnlyDictionary<NodeId, string> ofNodes) =>
         ofNodes.OrderBy(n => n.Key).ToDictionary(n => NameOf(state, n.Key), n => n.Value);
 
     private static string NameOf(Snapshot state, NodeId id) => state.Find(id)?.Name ?? id.ToString();

@@ -134,16 +134,16 @@ internal static class WatchableLists
     };
 
     public static WatchableList<VolumeItem> Volumes() => new(
-        ImageVolumeNetworkMapper.Volumes,
+        VolumeItemMapper.GetAll,
         item => item.Name,
-        (state, name) => ImageVolumeNetworkMapper.Volumes(state).FirstOrDefault(v => v.Name == name),
+        VolumeItemMapper.Find,
         (state, change) => change switch
         {
             ObjectChange.Of<Model.Volumes.Volume> { Latest: var volume } => [volume.Name],
-            ObjectChange.Of<JobRun> { Latest: { HasFinished: true } run } => MountedBy(state.Find(run.ServiceId)),
-            ObjectChange.Of<Service> service => MountedBy(service.Old).Union(MountedBy(service.New)),
-            ObjectChange.Of<Node> node when !ReferenceEquals(node.Old?.MadeVolumes, node.New?.MadeVolumes) =>
-                (node.Old?.MadeVolumes ?? []).Concat(node.New?.MadeVolumes ?? []).Select(v => v.Name).Distinct(),
+            ObjectChange.Of<JobRun> { Latest: { HasFinished: true } run } => MountedBy(state, state.Find(run.ServiceId)),
+            ObjectChange.Of<Service> service => MountedBy(state, service.Old).Union(MountedBy(state, service.New)),
+            ObjectChange.Of<Node> node when !ReferenceEquals(node.Old?.MadeVolumes, node.New?.MadeVolumes) || !ReferenceEquals(node.Old?.VolumeCopies, node.New?.VolumeCopies) =>
+                GetVolumes(node.Old).Union(GetVolumes(node.New)),
             _ => [],
         },
         ApiJsonContext.Default.ListResponseVolumeItem,
@@ -274,6 +274,9 @@ internal static class WatchableLists
         _ => [],
     };
 
-    private static IEnumerable<string> MountedBy(Service? service) =>
-        service is null ? [] : service.Spec.Container.VolumeNames();
+    private static IEnumerable<string> MountedBy(Snapshot state, Service? service) => (service?.GetVolumes(service.Spec.Container) ?? [])
+        .SelectMany(name => state.Volumes.Select(v => v.Name).Where(volume => Model.Volumes.VolumeNameTemplate.Matches(name, volume)));
+
+    private static IEnumerable<string> GetVolumes(Node? node) =>
+        (node?.MadeVolumes ?? []).Select(v => v.Name).Concat((node?.VolumeCopies ?? []).Select(v => v.Name));
 }

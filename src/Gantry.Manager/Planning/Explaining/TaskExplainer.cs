@@ -4,6 +4,7 @@ using Gantry.Manager.Reconcile.Restarts;
 using Gantry.Manager.Schedule;
 using Gantry.Manager.Schedule.Scoring;
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -18,6 +19,13 @@ internal static class TaskExplainer
     private const string NoNode = "The server's own worker has not connected yet. Check it with: gantry doctor";
 
     public static Explanation Of(Snapshot state, ServiceTask task, DateTimeOffset now)
+    {
+        if (task is { IsLive: true, State: < TaskState.Ready } && VolumeProblem.Find(state, task) is { } problem)
+            return new Explanation(task.Name, task.StateWord, $"The task is waiting for its data. {problem.Reason}", TaskExplanationDetailCollector.Of(state, task, now), [], [], problem.Fix);
+        return Explain(state, task, now);
+    }
+
+    private static Explanation Explain(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         var (summary, fix) = Reason(state, task, now);
         var placement = task is { WantsNode: true, NotBefore: null } ? PendingTaskScheduler.Explain(state, task, now) : null;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Gantry.Manager.Reconcile;
 using Gantry.Manager.Schedule;
-using Gantry.Manager.Schedule.Filters;
 using Gantry.Manager.Schedule.Scoring;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -80,12 +79,13 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
         && service.Spec.NodeLoss is not { Keeps: true }
         && (service.Spec.Placement.Strategy ?? state.Settings.Scheduling) == SchedulingStrategy.Spread
         && !KeepsData(state, service.Container)
+        && service.ImageVolumePaths.Count == 0
         && IsWhole(state, service);
 
     private static bool KeepsData(Snapshot state, ContainerSpec container) => container.Mounts.Any(mount => mount.Type switch
     {
         MountType.Tmpfs => false,
-        MountType.Volume => mount.Source is null || state.FindVolume(mount.Source) is not { } known || VolumeFilter.Pins(known.Spec),
+        MountType.Volume => mount.Source is null || state.FindVolume(mount.Source) is not { } known || known.Spec.IsLocal,
         MountType.Bind => !mount.ReadOnly,
         MountType.Unrecognized => true,
         _ => throw new ArgumentOutOfRangeException(nameof(container), mount.Type, "No such mount."),

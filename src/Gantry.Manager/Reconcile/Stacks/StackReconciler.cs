@@ -206,13 +206,9 @@ internal static class StackReconciler
             // As for networks: whoever shares a volume does not become its owner, nor take it from them.
             if (spec.External && known is { Stack: { } owner } && owner != stack)
                 continue;
-            tx.Put(new Volume(spec.External ? null : stack, spec, known?.Nodes ?? Holders(tx.State, spec.Name)));
+            tx.Put((known ?? new Volume(null, spec, [])) with { Stack = spec.External ? null : stack, Spec = spec, IsRemoved = false });
         }
     }
-
-    /// <summary>Nodes that have a volume of this name already, from a removed stack or a restore: its services go to their data.</summary>
-    private static List<NodeId> Holders(Snapshot state, string volume) =>
-        [.. state.Nodes.Where(n => n.MadeVolumes?.Any(m => m.Name == volume) == true && !n.ForeignVolumes.Contains(volume)).Select(n => n.Id)];
 
     private static List<ServiceId> TakeDown(ReconcileContext context, Stack stack)
     {

@@ -5,7 +5,8 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Schedule.Filters;
 
 /// <summary>The requirements of a service that do not depend on what else is placed on a node.</summary>
-internal sealed class LoadIndependentNodeRequirements(Placement placement)
+/// <param name="admitsFlapping">Whether a node that is reachable again passes before it has been stable for long enough.</param>
+internal sealed class LoadIndependentNodeRequirements(Placement placement, bool admitsFlapping = false)
 {
     private readonly string? _platform = placement.Platform;
     private readonly List<(Constraint? Constraint, string Problem)> _constraints =
@@ -16,7 +17,7 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement)
     /// <summary>The filters that reject the node, as bits <c>1 &lt;&lt; filter</c>.</summary>
     public int RefusingFilters(Node node)
     {
-        var refusing = node.IsSteady ? 0 : 1 << (int)NodeFilterKind.State;
+        var refusing = IsUsable(node) ? 0 : 1 << (int)NodeFilterKind.State;
         if (node.Availability != NodeAvailability.Active)
             refusing |= 1 << (int)NodeFilterKind.Availability;
         if (!PlatformFilter.Passes(_platform, node))
@@ -28,7 +29,7 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement)
 
     public IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> Refusals(Node node)
     {
-        if (!node.IsSteady)
+        if (!IsUsable(node))
             yield return (NodeFilterKind.State, NodeStateFilter.StateReason(node), "bring the node back");
         if (node.Availability != NodeAvailability.Active)
             yield return (NodeFilterKind.Availability, NodeStateFilter.AvailabilityReason(node), NodeStateFilter.AvailabilityChange(node));
@@ -42,6 +43,8 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement)
                 yield return (NodeFilterKind.Constraint, constraint.ReasonFor(node), constraint.ChangeFor(node));
         }
     }
+
+    private bool IsUsable(Node node) => node.IsSteady || (admitsFlapping && node.State == NodeState.Ready);
 }
 
 /// <summary>Requires a node to be reachable and to accept new tasks.</summary>

@@ -1,6 +1,5 @@
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Schedule.Filters;
 
@@ -183,14 +182,6 @@ internal static class HostPortFilter
 /// <summary>Places tasks that use a local volume on the node that holds its data.</summary>
 internal static class VolumeFilter
 {
-    /// <summary>
-    /// Whether the data of a volume is tied to one node. False for volumes that every node can access (nfs, cifs, other
-    /// drivers) and for those that store nothing (tmpfs).
-    /// </summary>
-    public static bool Pins(VolumeSpec volume) =>
-        volume.Driver == "local"
-        && !(volume.Options.TryGetValue("type", out var type) && type is "nfs" or "nfs4" or "cifs" or "smb3" or "tmpfs");
-
     public static bool Passes(in CandidateNode candidate, VolumeLocations homes)
     {
         var volumes = candidate.Query.Volumes;
@@ -200,22 +191,25 @@ internal static class VolumeFilter
                 return false;
         }
 
-        return true;
+        return candidate.Query.Request.VolumeRefusals is var refusals && (refusals.Count == 0 || !refusals.ContainsKey(candidate.Load.Node.Id));
     }
 
     /// <summary>One entry per volume whose data is on another node.</summary>
     public static IEnumerable<(string Reason, string Change)> Refusals(CandidateNode candidate, SchedulingCycle set)
     {
-        foreach (var volume in candidate.Query.Volumes)
-        {
-            if (set.Volumes.Admit(volume, candidate.Index))
-                continue;
+        var node = candidate.Load.Node;
+        if (candidate.Query.Request.VolumeRefusals.TryGetValue(node.Id, out var refusal))
+            yield return refusal;
+        foreach (var volume in candidate.Query.Volumes.Where(volume => !set.Volumes.Admit(volume, candidate.Index)))
+            yield return DescribeRefusal(volume, [.. set.Volumes.Of(volume).Select(home => set.Nodes[home].Node)], node);
+    }
 
-            var nodes = set.Volumes.Of(volume).Select(home => set.Nodes[home].Node).OrderBy(n => n.Name, StringComparer.Ordinal).ToList();
-            var homes = string.Join(", ", nodes.Select(n => n.Name));
-            yield return nodes.TrueForAll(n => n.State == NodeState.Down)
-                ? ($"the data of volume {volume} is on {homes}, which {(nodes.Count == 1 ? "is" : "are")} down", $"restore a backup of volume {volume} (gantry volume restore {volume} FILE --node {candidate.Load.Node.Name}), or bring {homes} back with its data")
-                : ($"the data of volume {volume} is on {homes}", $"move the data of volume {volume} there");
-        }
+    /// <summary>Says that the data of a volume is on other nodes than this one.</summary>
+    public static (string Reason, string Change) DescribeRefusal(string volume, List<Node> homes, Node node)
+    {
+        var names = string.Join(", ", homes.Select(n => n.Name).Order(StringComparer.Ordinal));
+        return homes.TrueForAll(n => n.State == NodeState.Down)
+            ? ($"the data of volume {volume} is on {names}, which {(homes.Count == 1 ? "is" : "are")} down", $"bring {names} back with its data, or restore a backup (gantry volume restore {volume} FILE --node {node.Name} --use)")
+            : ($"the data of volume {volume} is on {names}", $"move the volume there (gantry volume move {volume} --to {node.Name})");
     }
 }

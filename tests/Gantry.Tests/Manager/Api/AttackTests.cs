@@ -29,6 +29,7 @@ public sealed class AttackTests
     [
         "DELETE /v1/secrets/{name}",
         "DELETE /v1/volumes/{volume}",
+        "DELETE /v1/volumes/{volume}/move",
         "POST /v1/deployments/{deployment}/abort",
         "POST /v1/deployments/{deployment}/pause",
         "POST /v1/deployments/{deployment}/promote",
@@ -39,6 +40,8 @@ public sealed class AttackTests
         "POST /v1/rebalance",
         "POST /v1/services/{service}/ingress/resume",
         "POST /v1/unlock",
+        "POST /v1/volumes/{volume}/move",
+        "POST /v1/volumes/{volume}/reset",
     ];
 
     /// <summary>What a browser says of the page that asks, and whether it is ours.</summary>

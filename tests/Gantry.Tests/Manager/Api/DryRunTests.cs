@@ -70,6 +70,10 @@ public sealed partial class DryRunTests
         ["POST /v1/join-tokens"] = """{"role":"worker","lifeSeconds":600,"uses":2}""",
         ["DELETE /v1/join-tokens/{joinToken}"] = "",
         ["DELETE /v1/volumes/{volume}"] = "",
+        ["POST /v1/volumes/{volume}/move"] = """{"to":"n1"}""",
+        ["DELETE /v1/volumes/{volume}/move"] = "",
+        ["POST /v1/volumes/{volume}/use"] = """{"node":"n1"}""",
+        ["POST /v1/volumes/{volume}/reset"] = "{}",
         ["PUT /v1/users/{user}"] = """{"roles":["admin"]}""",
         ["DELETE /v1/users/{user}"] = "",
         ["PUT /v1/groups/{group}"] = """{"roles":["viewer"]}""",
@@ -95,7 +99,7 @@ public sealed partial class DryRunTests
             using var answer = await rig.SendAsync(method, $"{Filled(pattern)}?dryRun=true", body.Length > 0 ? body : null);
 
             var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-            Assert.True(answer.StatusCode == (NeedsHistory(pattern) ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.OK), $"{method} {pattern} answered {(int)answer.StatusCode}: {text}");
+            Assert.True(answer.StatusCode == (NeedsHistory(pattern) || NeedsTrouble(method, pattern) ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.OK), $"{method} {pattern} answered {(int)answer.StatusCode}: {text}");
             Assert.True(revision == rig.Store.Current.Revision, $"{method} {pattern} moved the store from {revision} to {rig.Store.Current.Revision}");
             if (text.Contains("\"plan\"", StringComparison.Ordinal))
                 Assert.False(JsonSerializer.Deserialize(text, ApiJsonContext.Default.StackChangeResponse)!.Plan.IsEmpty, $"{method} {pattern} says that nothing would change");
@@ -143,6 +147,10 @@ public sealed partial class DryRunTests
         Assert.Equal(HttpStatusCode.UnprocessableEntity, wrong.StatusCode);
         Assert.Equal(0, tries);
     }
+
+    // No volume here has lost its data, or is moving.
+    private static bool NeedsTrouble(HttpMethod method, string pattern) =>
+        $"{method} {pattern}" is "POST /v1/volumes/{volume}/reset" or "DELETE /v1/volumes/{volume}/move";
 
     internal static async Task<ApiRig> PreparedAsync()
     {

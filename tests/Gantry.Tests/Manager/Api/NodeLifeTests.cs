@@ -69,14 +69,14 @@ public sealed class NodeLifeTests
     public async Task The_only_home_of_a_volume_is_removed_by_force_alone()
     {
         await using var rig = await StartAsync(NodeState.Down, NodeAvailability.Active);
-        await rig.Store.UpdateAsync(tx => tx.Put(new Volume(null, new VolumeSpec("shop_data"), [Other])), Ct);
+        await rig.Store.UpdateAsync(tx => tx.Put(new Volume("shop", new VolumeSpec("shop_data"), []).AddHome(Other, VolumeHomeState.Confirmed, [])), Ct);
 
         using var answer = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2");
         using var forced = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2?force=true");
 
         Assert.StartsWith("Node n2 has the only copy of the data of volume shop_data:", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
         Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK), (answer.StatusCode, forced.StatusCode));
-        await rig.WhenAsync(state => state.FindVolume("shop_data") is { Nodes.Count: 0 });
+        Assert.Contains("gantry volume reset shop_data", (await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Problem, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -29,7 +29,7 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
     {
         var secrets = new DataKeyCipher(new byte[32]);
         return new DeployStackOperation(
-            null!, new StackAdmissionChecks(reserved), secrets, new EncryptedRegistryLoginWriter(secrets, TimeProvider.System), null!, (_, _) => new ComposeReadOutcome.Invalid([]));
+            null!, new StackAdmissionChecks(reserved), secrets, new EncryptedRegistryLoginWriter(secrets, TimeProvider.System), null!, null!, (_, _) => new ComposeReadOutcome.Invalid([]));
     }
 
     public async Task<StackChangeOutcome> DeployAsync(StackSpec spec, StackEtagPrecondition? condition = null, params ServerListeningPort[] reserved) =>

@@ -1,5 +1,4 @@
 using Gantry.Manager.Schedule;
-using Gantry.Manager.Schedule.Filters;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
@@ -244,7 +243,7 @@ public sealed class FilterTests
         if (type is not null)
             options["type"] = type;
 
-        Assert.Equal(pins, VolumeFilter.Pins(new VolumeSpec("v") { Driver = driver, Options = options }));
+        Assert.Equal(pins, new VolumeSpec("v") { Driver = driver, Options = options }.IsLocal);
     }
 
     private static SchedulerNode FullNode() => PlacementFixture.With(PlacementFixture.Node("n1"), node => node with

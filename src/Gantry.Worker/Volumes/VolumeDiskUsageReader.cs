@@ -1,6 +1,7 @@
 using Gantry.Model.Volumes;
+using Gantry.Worker.Docker;
 
-namespace Gantry.Worker.Docker;
+namespace Gantry.Worker.Volumes;
 
 /// <summary>Counts the containers of this node's volumes, and measures them at most once a minute: the engine reads all their files for it.</summary>
 internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)

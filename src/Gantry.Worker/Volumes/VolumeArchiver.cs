@@ -1,15 +1,17 @@
-using System.Collections.Concurrent;
 using System.Formats.Tar;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
+using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
+using Gantry.Worker.Volumes.Files;
 
-namespace Gantry.Worker.Docker;
+namespace Gantry.Worker.Volumes;
 
 /// <summary>Reads and writes the content of this node's volumes, for backup and restore.</summary>
 /// <remarks>
-/// The engine reads and writes files of containers that never started, with their volumes mounted. So a helper container is
-/// created for each transfer; it works for every driver, and needs neither the host's paths nor a program in the image.
+/// Plain local volumes are read and written in the engine's folder, which preserves extended attributes and holes. For
+/// all others the engine does it: it reads and writes files of containers that never started, with their volumes mounted.
+/// So a helper container is created; that works for every driver, and needs no program in the image.
 /// </remarks>
 /// <param name="folder">For archives that are checked before they replace a volume's content.</param>
 internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volumes, string folder)
@@ -21,7 +23,6 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     /// <summary>Ids of the containers that are paused as long as the helper exists, so that another process can resume them.</summary>
     private const string PausedLabel = "dev.gantry.paused";
 
-    private readonly ConcurrentDictionary<string, bool> _busy = new();
     private volatile bool _isClean;
 
     /// <summary>Sends the content of a volume.</summary>
@@ -30,18 +31,16 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     public async Task SendAsync(string volume, bool isPaused, bool mustBePlain, Stream stream, CancellationToken ct)
     {
         ChunkedStreamWriter? blocks = null;
-        var problem = await TryAsync(volume, async () =>
+        var problem = await volumes.Transfers.TryRunAsync(volume, async () =>
         {
             var found = await engine.Volumes.InspectAsync(volume, ct);
             if (mustBePlain)
                 volumes.RequirePlain(found);
-            await WithHelperAsync(volume, isReadOnly: true, isPaused, async helper =>
-            {
-                await using var content = await engine.Containers.ReadFilesAsync(helper, $"{Parent}/{VolumeArchiveChecksum.Root}", ct);
-                await stream.WriteMessageAsync(new VolumeOperationResult { IsPaused = isPaused }, ct);
-                blocks = new ChunkedStreamWriter(stream);
-                await VolumeArchiveChecksum.SealAsync(content, blocks, ct);
-            }, ct);
+            var local = VolumeFolder.Find(found) is { HasPlainData: true } plain ? plain : null;
+            if (local is not null && !isPaused)
+                await SendLocalAsync(local);
+            else
+                await WithHelperAsync(volume, isReadOnly: true, isPaused, helper => local is null ? SendByEngineAsync(helper) : SendLocalAsync(local), ct);
         });
 
         // The user's command ends with the blocks, and the next one may follow at once: the volume must be free by then.
@@ -51,14 +50,35 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             await blocks.EndAsync(ct);
         else
             throw new WorkerConnectionException(problem); // Too late to tell the reason: the blocks end without their end.
+
+        async Task SendByEngineAsync(string helper)
+        {
+            await using var content = await engine.Containers.ReadFilesAsync(helper, $"{Parent}/{VolumeArchiveChecksum.Root}", ct);
+            await SealAsync(content);
+        }
+
+        async Task SendLocalAsync(VolumeFolder local)
+        {
+            using var root = local.OpenData();
+            await FolderTarWriter.PipeAsync(root, SealAsync, ct);
+        }
+
+        async Task SealAsync(Stream content)
+        {
+            await stream.WriteMessageAsync(new VolumeOperationResult { IsPaused = isPaused }, ct);
+            blocks = new ChunkedStreamWriter(stream);
+            await VolumeArchiveChecksum.SealAsync(content, blocks, ct);
+        }
     }
 
     /// <summary>Replaces the content of a volume, which is created if it is missing. A bad archive changes nothing.</summary>
+    /// <param name="spec">How to create it, and whether the restored copy is the current one.</param>
     /// <param name="isForced">Even while containers use it.</param>
     /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
-    public async Task ReceiveAsync(string volume, bool isForced, bool mustBePlain, Stream stream, CancellationToken ct)
+    public async Task ReceiveAsync(VolumeSpec spec, bool isForced, bool mustBePlain, Stream stream, CancellationToken ct)
     {
-        var problem = await TryAsync(volume, async () =>
+        var volume = spec.Name;
+        var problem = await volumes.Transfers.TryRunAsync(volume, async () =>
         {
             await ThrowIfUsedAsync(volume, isForced, ct);
             await using var checkedFile = new FileStream(Path.Combine(folder, $"restore-{volume}.tar"), new FileStreamOptions
@@ -73,10 +93,16 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             File.Delete(checkedFile.Name);
             await VolumeArchiveChecksum.VerifyAsync(new ChunkedStreamReader(stream), checkedFile, ct);
             checkedFile.Position = 0;
-            await volumes.EnsureAsync(volume, mustBePlain, ct);
+            var found = await volumes.FindAsync(volume, ct) ?? await volumes.CreateAsync(spec, mustBePlain, ct);
+            if (mustBePlain)
+                volumes.RequirePlain(found);
             await ThrowIfUsedAsync(volume, isForced, ct);
-            await WithHelperAsync(volume, isReadOnly: false, pausesUsers: false, helper => ReplaceAsync(helper, volume, checkedFile, ct), ct);
+            if (VolumeFolder.Find(found) is { HasPlainData: true } local)
+                await ReplaceAsync(found, spec, () => BlockingStream.RunAsync(checkedFile, archive => Extract(archive, local, ct), ct));
+            else
+                await WithHelperAsync(volume, isReadOnly: false, pausesUsers: false, helper => ReplaceAsync(found, spec, () => WriteByEngineAsync(helper, volume, checkedFile, ct)), ct);
         });
+        volumes.RequestReport();
         await stream.WriteMessageAsync(new VolumeOperationResult(problem), ct);
     }
 
@@ -95,62 +121,50 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             foreach (var helper in await engine.Containers.ListAsync(EngineObjectFilter.Label($"{ClusterLabel}={volumes.ClusterId}"), all: true, ct))
             {
                 var volume = helper.Name[NamePrefix.Length..];
-                if (!_busy.TryAdd(volume, true))
-                    continue;
-                try
-                {
-                    await RemoveHelperAsync(volume, ct);
-                }
-                finally
-                {
-                    _busy.TryRemove(volume, out _);
-                }
+                await volumes.Transfers.RunIfIdleAsync(volume, () => RemoveHelperAsync(volume, ct));
             }
-        });
-    }
 
-    private async Task<string?> TryAsync(string volume, Func<Task> work)
-    {
-        if (!_busy.TryAdd(volume, true))
-            return $"Another backup or restore of volume {volume} is running on this node. Wait until it has finished, then retry.";
-        try
-        {
-            await work();
-            return null;
-        }
-        catch (Exception failure) when (failure is EngineException or InvalidDataException or UnauthorizedAccessException or IOException)
-        {
-            return failure.Message;
-        }
-        finally
-        {
-            _busy.TryRemove(volume, out _);
-        }
+            await VolumeMoveTarget.RemoveAbandonedAsync(engine, volumes, ct);
+        });
     }
 
     private async Task ThrowIfUsedAsync(string volume, bool isForced, CancellationToken ct)
     {
         if (isForced)
             return;
-        var users = await UsersAsync(volume, ct);
+        var users = await volumes.ListRunningUsersAsync(volume, ct);
         if (users.Count > 0)
             throw new InvalidDataException($"Running containers use volume {volume}: {string.Join(", ", users.Select(u => u.Name))}. Stop them first, or use --force.");
     }
 
-    private Task<IReadOnlyList<ContainerSummary>> UsersAsync(string volume, CancellationToken ct) =>
-        engine.Containers.ListAsync(EngineObjectFilter.None.And("volume", volume), all: false, ct);
-
-    private async Task ReplaceAsync(string helper, string volume, Stream archive, CancellationToken ct)
+    // The marker keeps tasks from starting on a part of the data, also if this process is killed.
+    private async Task ReplaceAsync(VolumeDetails volume, VolumeSpec spec, Func<Task> write)
     {
-        await EmptyAsync(helper, volume, ct);
+        volumes.Markers.Write(volume, marker => new VolumeCopy(volume.Name, marker?.Generation ?? 0, VolumeCopyState.Incomplete));
         try
         {
-            await engine.Containers.WriteFilesAsync(helper, Parent, archive, ct);
+            await write();
         }
-        catch (EngineException failure)
+        catch (Exception ex) when (ex is EngineException or IOException or InvalidDataException)
         {
-            throw new InvalidDataException($"Volume {volume} is now incomplete, because its files could not be written. Restore the backup again. {failure.Message}", failure);
+            throw new InvalidDataException($"Volume {volume.Name} is now incomplete, because its files could not be written. Restore the backup again. {ex.Message}", ex);
         }
+
+        volumes.Markers.Write(volume, marker => VolumeCopyRules.GetRestoredMarker(spec, marker));
+    }
+
+    private static void Extract(Stream archive, VolumeFolder folder, CancellationToken ct)
+    {
+        Directory.CreateDirectory(folder.DataPath);
+        using var root = folder.OpenData();
+        new FolderWriter(root).Clear();
+        new FolderTarReader(archive).Extract(root, ct);
+    }
+
+    private async Task WriteByEngineAsync(string helper, string volume, Stream archive, CancellationToken ct)
+    {
+        await EmptyAsync(helper, volume, ct);
+        await engine.Containers.WriteFilesAsync(helper, Parent, archive, ct);
     }
 
     /// <summary>Removes all files of the volume.</summary>
@@ -185,7 +199,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     private async Task WithHelperAsync(string volume, bool isReadOnly, bool pausesUsers, Func<string, Task> work, CancellationToken ct)
     {
         await RemoveHelperAsync(volume, ct);
-        var paused = pausesUsers ? (await UsersAsync(volume, ct)).Where(u => u.State != "paused").Select(u => u.Id).ToList() : [];
+        var paused = pausesUsers ? (await volumes.ListRunningUsersAsync(volume, ct)).Where(u => u.State != "paused").Select(u => u.Id).ToList() : [];
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var image = images.MinBy(i => i.Size)?.Id ?? throw new InvalidDataException("Gantry needs a container image on this node to access volumes, but there is none. Pull any image on the node, for example with 'docker pull busybox'.");
         var body = new CreateContainerRequest
@@ -246,7 +260,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             var helper = await engine.Containers.InspectAsync($"{NamePrefix}{volume}", ct);
             foreach (var container in (helper.Config.Labels?.GetValueOrDefault(PausedLabel) ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries))
                 await IgnoreMissingAsync(() => ResumeAsync(container, ct));
-            await engine.Containers.RemoveAsync(helper.Id, force: true, volumes: false, ct);
+            await engine.Containers.RemoveAsync(helper.Id, force: true, volumes: true, ct);
         });
     }
 

@@ -1,0 +1,76 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Dispatch;
+
+/// <summary>Starts queued volume moves, and ends those that cannot go on.</summary>
+/// <remarks>
+/// A move is never resumed: what its workers know of each other's copy is gone with their streams. Until its last
+/// transaction the source stays the home and is only read, so giving it up at any step is safe.
+/// </remarks>
+/// <param name="open">Opens a stream to a worker.</param>
+internal sealed class VolumeMoveLoop(
+    StateStore store, Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open, TimeProvider time, ILogger<VolumeMoveLoop> log)
+    : LeaderLoop(time, log)
+{
+    private readonly TimeProvider _time = time;
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        var runs = new Dictionary<string, (Task Task, CancellationTokenSource Stop)>();
+        try
+        {
+            while (true)
+            {
+                var state = store.Current;
+                var moves = state.Volumes.Select(v => v.Move).OfType<VolumeMove>().Where(m => m.IsActive).DistinctBy(m => m.Id).ToList();
+                foreach (var id in runs.Keys.Except(moves.Select(m => m.Id)).ToList())
+                    await StopAsync(runs, id);
+                foreach (var move in moves)
+                    await AdvanceAsync(state, move, runs, leadership);
+                await store.ChangedAsync(state.Revision, leadership);
+            }
+        }
+        finally
+        {
+            foreach (var id in runs.Keys.ToList())
+                await StopAsync(runs, id);
+        }
+    }
+
+    private static async Task StopAsync(Dictionary<string, (Task Task, CancellationTokenSource Stop)> runs, string id)
+    {
+        runs.Remove(id, out var run);
+        using var stop = run.Stop;
+        await stop.CancelAsync();
+        await run.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task AdvanceAsync(Snapshot state, VolumeMove move, Dictionary<string, (Task Task, CancellationTokenSource Stop)> runs, CancellationToken ct)
+    {
+        var isRunning = runs.TryGetValue(move.Id, out var run);
+        var problem = FindLostNode(state, move)
+            ?? (isRunning ? run.Task.Exception?.InnerException?.Message : move.Phase == VolumeMovePhase.Queued ? null : "The manager was restarted");
+        if (problem is not null)
+        {
+            await store.UpdateAsync(tx => VolumeMoveTransitions.Fail(tx, move.Id, problem, _time.GetUtcNow()), ct);
+        }
+        else if (!isRunning)
+        {
+            var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            runs[move.Id] = (new VolumeMoveRun(store, move, open, _time).RunAsync(stop.Token), stop);
+        }
+    }
+
+    // A stream to a node that is cut off does not end by itself.
+    private static string? FindLostNode(Snapshot state, VolumeMove move) => ((NodeId[])[move.From, move.To])
+        .Where(node => state.Find(node)?.State is not (NodeState.Ready or NodeState.Suspected))
+        .Select(node => $"Node {state.GetNodeName(node)} or its Docker Engine is unreachable")
+        .FirstOrDefault();
+}

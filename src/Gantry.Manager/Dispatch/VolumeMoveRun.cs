@@ -1,0 +1,122 @@
+using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
+using Gantry.Model.Faults;
+using Gantry.Model.Ids;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Dispatch;
+
+/// <summary>Carries out one move: copies while the tasks run, waits for them to stop, copies the rest and switches the home.</summary>
+internal sealed class VolumeMoveRun(
+    StateStore store, VolumeMove move, Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open, TimeProvider time)
+{
+    /// <summary>A pass that sends less than this is short enough for the services to be stopped during the next one.</summary>
+    private const long SmallPassBytes = 32 << 20;
+
+    /// <summary>A volume that changes faster than it is copied never has a small pass.</summary>
+    private const int MaxLivePasses = 4;
+
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
+    private readonly List<VolumeCopyRelay> _relays = [];
+    private int _streams;
+    private long _copiedBytes;
+    private long _reportedAt;
+
+    /// <summary>Returns when the move has ended in the store, either way.</summary>
+    public async Task RunAsync(CancellationToken ct)
+    {
+        try
+        {
+            await CopyAsync(ct);
+        }
+        catch (Exception ex) when (!ct.IsCancellationRequested)
+        {
+            // Loop boundary: whatever went wrong, the tasks that were stopped must start again.
+            await store.UpdateAsync(tx => VolumeMoveTransitions.Fail(tx, move.Id, ex.Message, time.GetUtcNow()), ct);
+        }
+        finally
+        {
+            foreach (var relay in _relays)
+                await relay.DisposeAsync();
+        }
+    }
+
+    private async Task CopyAsync(CancellationToken ct)
+    {
+        await EnterAsync(VolumeMovePhase.Copying, ct);
+        var volumes = store.Current.FindMoving(move.Id);
+        await ConnectAsync(volumes, ct);
+        await PrepareImagesAsync(volumes, ct);
+        for (var pass = 1; pass <= MaxLivePasses && await CopyPassAsync(isFinal: false, ct) >= SmallPassBytes; pass++)
+            Failpoint.Pass("move.manager-copy");
+
+        await EnterAsync(VolumeMovePhase.Stopping, ct);
+        Failpoint.Pass("move.manager-stopping");
+        while (store.Current is var state && state.FindHolders(move.From, volumes).Any())
+            await store.ChangedAsync(state.Revision, ct);
+
+        await EnterAsync(VolumeMovePhase.Finishing, ct);
+        await CopyPassAsync(isFinal: true, ct);
+        Failpoint.Pass("move.manager-verified");
+        await store.UpdateAsync(tx => VolumeMoveTransitions.Complete(tx, move.Id, _relays.Select(r => r.Warning).OfType<string>(), time.GetUtcNow()), ct);
+        Failpoint.Pass("move.manager-switched");
+    }
+
+    private async Task ConnectAsync(List<Volume> volumes, CancellationToken ct)
+    {
+        await using var inspection = await OpenAsync(move.From, WorkerStreamType.InspectVolumes, r => r with { Volumes = volumes.ConvertAll(v => v.Name), IsMeasured = true }, ct);
+        var sizes = (await inspection.ReadAsync<IReadOnlyList<VolumeDiskUsage>>(ct)).ToDictionary(v => v.Name, v => Math.Max(0, v.Bytes));
+        var totalBytes = sizes.Values.Sum();
+        await store.UpdateAsync(tx => VolumeMoveTransitions.Update(tx, move.Id, m => m with { TotalBytes = totalBytes }), ct);
+        foreach (var volume in volumes)
+        {
+            var relay = new VolumeCopyRelay();
+            _relays.Add(relay);
+            await relay.ConnectAsync(
+                () => OpenAsync(move.From, WorkerStreamType.SendVolumeCopy, r => r with { Volume = volume.Name }, ct),
+                () => OpenAsync(move.To, WorkerStreamType.ReceiveVolumeCopy, r => r with { VolumeSpec = volume.Spec with { Stack = volume.Stack }, RequiredBytes = totalBytes }, ct),
+                ct);
+        }
+    }
+
+    // Otherwise the services would stay stopped while the target pulls their images, or for good if it cannot.
+    private async Task PrepareImagesAsync(List<Volume> volumes, CancellationToken ct)
+    {
+        var state = store.Current;
+        foreach (var task in state.FindHolders(move.From, volumes).Select(t => NodeAssignments.CreateTask(state, t)).OfType<AssignedTask>().DistinctBy(t => t.Image))
+        {
+            await using var stream = await OpenAsync(move.To, WorkerStreamType.PrepareImage, r => r with { Task = task }, ct);
+            await stream.ReadResultAsync(ct);
+        }
+    }
+
+    /// <returns>The bytes that were sent.</returns>
+    private async Task<long> CopyPassAsync(bool isFinal, CancellationToken ct)
+    {
+        var before = _copiedBytes;
+        foreach (var relay in _relays)
+            await relay.CopyPassAsync(isFinal, ReportProgressAsync, ct);
+        return _copiedBytes - before;
+    }
+
+    private async Task ReportProgressAsync(int bytes, CancellationToken ct)
+    {
+        _copiedBytes += bytes;
+        if (time.GetElapsedTime(_reportedAt) < ProgressInterval)
+            return;
+        await store.UpdateAsync(tx => VolumeMoveTransitions.Update(tx, move.Id, m => m with { CopiedBytes = _copiedBytes }), ct);
+        _reportedAt = time.GetTimestamp();
+    }
+
+    private async Task EnterAsync(VolumeMovePhase phase, CancellationToken ct)
+    {
+        if (!await store.UpdateAsync(tx => VolumeMoveTransitions.Update(tx, move.Id, m => m with { Phase = phase, CopiedBytes = _copiedBytes }), ct))
+            throw new OperationCanceledException();
+        _reportedAt = time.GetTimestamp();
+    }
+
+    private async Task<VolumeMoveStream> OpenAsync(NodeId node, WorkerStreamType type, Func<WorkerStreamRequest, WorkerStreamRequest> fill, CancellationToken ct) =>
+        new(await open(node, fill(new WorkerStreamRequest($"move{move.Id}{++_streams}", type)), ct), store.Current.GetNodeName(node));
+}

@@ -1,0 +1,40 @@
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Dispatch;
+
+/// <summary>A stream to one worker of a move. Every failure is a <see cref="WorkerConnectionException"/> that names the node.</summary>
+internal sealed class VolumeMoveStream(Stream stream, string node) : IAsyncDisposable
+{
+    public Stream Stream => stream;
+
+    public Task<T> ReadAsync<T>(CancellationToken ct) => GuardAsync(() => stream.ReadMessageAsync<T>(ct));
+
+    /// <summary>Reads a result, and throws if the worker reports a problem.</summary>
+    public async Task<VolumeOperationResult> ReadResultAsync(CancellationToken ct)
+    {
+        var result = await ReadAsync<VolumeOperationResult>(ct);
+        return result.Problem is null ? result : throw new WorkerConnectionException($"Node {node} reports: {result.Problem}");
+    }
+
+    /// <summary>Runs a call that uses <see cref="Stream"/>.</summary>
+    public async Task<T> GuardAsync<T>(Func<Task<T>> call)
+    {
+        try
+        {
+            return await call();
+        }
+        catch (Exception ex) when (ex is WorkerConnectionException or IOException or InvalidOperationException)
+        {
+            throw new WorkerConnectionException($"The connection to node {node} was lost, or the node runs an older version of Gantry.", ex);
+        }
+    }
+
+    /// <inheritdoc cref="GuardAsync{T}"/>
+    public Task GuardAsync(Func<Task> call) => GuardAsync(async () =>
+    {
+        await call();
+        return true;
+    });
+
+    public ValueTask DisposeAsync() => stream.DisposeAsync();
+}

@@ -1,0 +1,16 @@
+namespace Gantry.Model.Api;
+
+/// <summary>What cannot leave a node by itself when the node is drained.</summary>
+/// <param name="Volumes">Volumes whose data is on the node, and that services need.</param>
+/// <param name="Tasks">Other tasks that no node can take, one sentence each.</param>
+public sealed record DrainPlan(IReadOnlyList<DrainPlanVolume> Volumes, IReadOnlyList<string> Tasks);
+
+/// <param name="Services">Full names of the services that stop if it stays.</param>
+/// <param name="Target">The node that it can be moved to; null if there is none.</param>
+/// <param name="Problem">Why it cannot be moved; null if it can.</param>
+public sealed record DrainPlanVolume(string Name, IReadOnlyList<string> Services, string? Target, string? Problem)
+{
+    /// <summary>Returns one sentence for people.</summary>
+    public string Describe() =>
+        $"Volume {Name} of {string.Join(", ", Services)} has its data on this node. {(Target is null ? Problem : $"It can be moved to {Target}.")}";
+}

@@ -1,0 +1,49 @@
+using System.Text.Json.Serialization;
+using Gantry.Model.Ids;
+using Gantry.Model.Json;
+
+namespace Gantry.Model.Volumes;
+
+/// <summary>The move of a volume to another node, under way or ended.</summary>
+/// <param name="Id">Volumes that one task mounts move together, and have equal records.</param>
+public sealed record VolumeMove(string Id, NodeId From, NodeId To, VolumeMovePhase Phase, DateTimeOffset StartedAt)
+{
+    /// <summary>Disk space that the volumes took when the move began; 0 until they are measured.</summary>
+    public long TotalBytes { get; init; }
+
+    /// <summary>Bytes sent so far. Blocks that change during the move count each time.</summary>
+    public long CopiedBytes { get; init; }
+
+    /// <summary>Null while it is under way.</summary>
+    public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>How it ended, and which node has the data, for people. Null while it is under way.</summary>
+    public string? Message { get; init; }
+
+    public bool IsActive => EndedAt is null;
+
+    /// <summary>No task may use the copy on <see cref="From"/>.</summary>
+    public bool StopsTasks => Phase is VolumeMovePhase.Stopping or VolumeMovePhase.Finishing;
+}
+
+[JsonConverter(typeof(TolerantEnumConverter<VolumeMovePhase>))]
+public enum VolumeMovePhase
+{
+    Unrecognized = -1,
+    Queued,
+
+    /// <summary>The data is copied while the services run.</summary>
+    Copying,
+
+    /// <summary>The tasks that use the volume are stopping.</summary>
+    Stopping,
+
+    /// <summary>The blocks that changed are copied, and the copy is verified.</summary>
+    Finishing,
+
+    /// <summary>The target is the home.</summary>
+    Succeeded,
+
+    /// <summary>The home has not changed.</summary>
+    Failed,
+}

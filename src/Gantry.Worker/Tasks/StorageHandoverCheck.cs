@@ -1,0 +1,56 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Docker.Wire;
+
+namespace Gantry.Worker.Tasks;
+
+/// <summary>Keeps a container from starting while the one that it replaces still writes to its volume or folder.</summary>
+/// <remarks>
+/// The manager orders the tasks of a slot, but cannot know of every container: one that it gave up while the node was
+/// unreachable, or one of a service that was renamed, may still be stopping. And Swarm, Compose or an earlier cluster may
+/// still run the service whose volume a new stack takes over.
+/// </remarks>
+internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
+{
+    /// <summary>How long to wait before asking again.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Returns the state that the manager wants of a task on this node; null if it is not assigned.</summary>
+    public Func<TaskId, DesiredTaskState?> FindDesired { get; set; } = static _ => null;
+
+    /// <returns>What the task waits for, for people; null if it may start.</returns>
+    /// <exception cref="EngineException">The engine does not answer.</exception>
+    public async Task<string?> FindBlockerAsync(AssignedTask task, CancellationToken ct)
+    {
+        if (!task.NeedsExclusiveStorage)
+            return null;
+        var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
+        if (containers.FirstOrDefault(c => GantryObjectLabels.TaskOf(c.Labels) == task.Id) is not { } own)
+            return null;
+        return (from other in containers
+                where other.Id != own.Id && other.State is "running" or "paused"
+                let mount = other.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId ? FindSharedMount(own, other) : FindForeignMount(own, other)
+                where mount is not null
+                select $"Waiting for container {other.Name} to stop: it still uses {mount.Name ?? mount.Source}.").FirstOrDefault();
+    }
+
+    // The same volume at the same path, in a container of an orchestrator, is the same program. A backup container is neither.
+    private static MountPoint? FindForeignMount(ContainerSummary own, ContainerSummary other) =>
+        other.Labels.ContainsKey("com.docker.swarm.service.name") || other.Labels.ContainsKey("com.docker.compose.project")
+            ? own.Mounts.FirstOrDefault(m => m is { Writable: true, Type: "volume" } && other.Mounts.Any(o => o.Writable && (o.Name, o.Destination) == (m.Name, m.Destination)))
+            : null;
+
+    // Other services may share a volume on purpose, so these count only while they stop. Their folders, such as the engine's socket, never do.
+    private MountPoint? FindSharedMount(ContainerSummary own, ContainerSummary other)
+    {
+        var isSameSlot = ((string[])[GantryObjectLabels.Stack, GantryObjectLabels.Service, GantryObjectLabels.Slot])
+            .All(label => own.Labels.GetValueOrDefault(label) == other.Labels.GetValueOrDefault(label));
+        if (!isSameSlot && GantryObjectLabels.TaskOf(other.Labels) is { } id && FindDesired(id) <= DesiredTaskState.Running)
+            return null;
+        return own.Mounts.Where(m => m.Writable && (m.Type == "volume" || (isSameSlot && m.Type == "bind")))
+            .FirstOrDefault(m => other.Mounts.Any(o => o.Writable && (o.Name ?? o.Source) == (m.Name ?? m.Source)));
+    }
+}

@@ -1,0 +1,102 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using Microsoft.Win32.SafeHandles;
+
+namespace Gantry.Worker.Volumes.Files;
+
+/// <summary>Applies the passes of a <see cref="FolderSyncSender"/> to a folder that was empty before the first one.</summary>
+internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
+{
+    private readonly FolderWriter _writer = new(root);
+    private readonly byte[] _block = new byte[FolderSyncSender.BlockBytes];
+    private SafeFileHandle? _file;
+    private string _path = "";
+
+    private SafeFileHandle OpenFile => _file ?? throw new InvalidDataException("The sender sent a block without a file.");
+
+    /// <summary>Applies one pass, and returns when it is on the disk.</summary>
+    /// <returns>True after the final pass: the copy is complete and verified.</returns>
+    /// <exception cref="IOException">The folder cannot be written, or the stream ended early.</exception>
+    /// <exception cref="InvalidDataException">The copy differs from the original.</exception>
+    public bool ReceivePass(BinaryReader reader, CancellationToken ct)
+    {
+        var isVerified = false;
+        while ((FolderSyncOperation)reader.ReadByte() is not FolderSyncOperation.End and var operation)
+        {
+            isVerified = operation == FolderSyncOperation.VerifyFolder;
+            if (isVerified)
+                VerifyFolder(ReadHash(reader), ct);
+            else
+                Apply(operation, reader);
+        }
+
+        root.FlushFileSystem();
+        return isVerified;
+    }
+
+    public void Dispose() => _file?.Dispose();
+
+    private void Apply(FolderSyncOperation operation, BinaryReader reader)
+    {
+        switch (operation)
+        {
+            case FolderSyncOperation.Create:
+                _writer.Create(FileEntry.Read(reader));
+                break;
+            case FolderSyncOperation.OpenFile:
+                _file?.Dispose();
+                _file = _writer.OpenFile(_path = reader.ReadString());
+                RandomAccess.SetLength(_file, reader.ReadInt64());
+                break;
+            case FolderSyncOperation.SetMetadata:
+                _writer.SetMetadata(FileEntry.Read(reader));
+                break;
+            case FolderSyncOperation.Remove:
+                _writer.Remove(reader.ReadString());
+                break;
+            default:
+                ApplyToRange(operation, reader.ReadInt64(), _block.AsSpan(0, reader.ReadInt32()), reader);
+                break;
+        }
+    }
+
+    private void ApplyToRange(FolderSyncOperation operation, long offset, Span<byte> bytes, BinaryReader reader)
+    {
+        switch (operation)
+        {
+            case FolderSyncOperation.Write:
+                reader.BaseStream.ReadExactly(bytes);
+                RandomAccess.Write(OpenFile, bytes, offset);
+                break;
+            case FolderSyncOperation.PunchHole when LibC.Allocate(OpenFile, LibC.PunchHole, offset, bytes.Length) == 0:
+                break;
+            case FolderSyncOperation.PunchHole:
+                // This file system has no holes.
+                bytes.Clear();
+                RandomAccess.Write(OpenFile, bytes, offset);
+                break;
+            case FolderSyncOperation.VerifyBlock:
+                FileExtent.Read(OpenFile, bytes, offset);
+                if (XxHash128.HashToUInt128(bytes) != ReadHash(reader))
+                    throw new InvalidDataException($"The copy of '{_path}' differs from the original at byte {offset}.");
+                break;
+            default:
+                throw new InvalidDataException($"The sender sent the unknown operation {operation}. Install the same version of Gantry on both nodes.");
+        }
+    }
+
+    private void VerifyFolder(UInt128 expected, CancellationToken ct)
+    {
+        var digest = new FolderDigest();
+        FolderScanner.Scan(root, file => digest.Add(file.Entry), ct);
+        if (digest.Value != expected)
+            throw new InvalidDataException("The names, sizes, owners, modes or extended attributes in the copy differ from the original.");
+    }
+
+    private static UInt128 ReadHash(BinaryReader reader)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        reader.BaseStream.ReadExactly(bytes);
+        return BinaryPrimitives.ReadUInt128LittleEndian(bytes);
+    }
+}

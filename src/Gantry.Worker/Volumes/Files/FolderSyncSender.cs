@@ -1,0 +1,169 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using Microsoft.Win32.SafeHandles;
+
+namespace Gantry.Worker.Volumes.Files;
+
+/// <summary>
+/// Copies a folder to a <see cref="FolderSyncReceiver"/> that starts empty, in several passes. It remembers a checksum
+/// of every block that it has sent, so each pass sends only what has changed since.
+/// </summary>
+internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
+{
+    public const int BlockBytes = 1 << 17;
+
+    /// <summary>File times are coarse: a file that changed this shortly before a pass may change again unnoticed.</summary>
+    private const int TimeMarginSeconds = 2;
+
+    /// <summary>The magic numbers of ext4, XFS and Btrfs.</summary>
+    private static readonly long[] FileSystemsWithReliableTimes = [0xef53, 0x58465342, 0x9123683e];
+
+    private readonly byte[] _block = new byte[BlockBytes];
+    private Dictionary<string, SentFile> _sent = new(StringComparer.Ordinal);
+
+    /// <summary>Sends everything that differs from the receiver's copy.</summary>
+    /// <param name="isFinal">Nothing writes to the folder any more: the copy is completed and verified.</param>
+    /// <exception cref="IOException">The folder cannot be read. No further pass may follow.</exception>
+    public void SendPass(BinaryWriter writer, bool isFinal, CancellationToken ct)
+    {
+        var settledBefore = isFinal ? long.MinValue : SettleTimes();
+        var (before, digest, folders) = (_sent, new FolderDigest(), new List<FileEntry>());
+        _sent = new Dictionary<string, SentFile>(before.Count, StringComparer.Ordinal);
+        FolderScanner.Scan(root, file =>
+        {
+            before.Remove(file.Entry.Path, out var sent);
+            _sent[file.Entry.Path] = Send(writer, file, sent, ct) with { IsSettled = file.Status.ChangedAt.Seconds < settledBefore };
+            digest.Add(file.Entry);
+            if (file.Entry.Type == FileEntryType.Directory)
+                folders.Add(file.Entry);
+        }, ct);
+        foreach (var path in before.Keys)
+        {
+            writer.Write((byte)FolderSyncOperation.Remove);
+            writer.Write(path);
+        }
+
+        if (isFinal)
+            Complete(writer, folders, digest);
+        writer.Write((byte)FolderSyncOperation.End);
+        writer.Flush();
+    }
+
+    // Folders come last, because creating an entry changes the time of its folder and inherits its default ACL.
+    private static void Complete(BinaryWriter writer, List<FileEntry> folders, FolderDigest digest)
+    {
+        foreach (var folder in Enumerable.Reverse(folders))
+            WriteEntry(writer, FolderSyncOperation.SetMetadata, folder);
+        writer.Write((byte)FolderSyncOperation.VerifyFolder);
+        WriteHash(writer, digest.Value);
+    }
+
+    /// <returns>Files whose ctime is before this second get a new one with their next change.</returns>
+    /// <remarks>
+    /// A write through a memory mapping updates the times only if its page is clean, and on tmpfs never. Flushing makes
+    /// all pages clean. On other file systems no time is trusted, and every pass reads all files.
+    /// </remarks>
+    private long SettleTimes()
+    {
+        Span<long> status = stackalloc long[16];
+        if (LibC.GetFileSystemStatus(root.Handle, status) < 0 || !FileSystemsWithReliableTimes.Contains(status[0]))
+            return long.MinValue;
+        var now = time.GetUtcNow().ToUnixTimeSeconds();
+        root.FlushFileSystem();
+        return now - TimeMarginSeconds;
+    }
+
+    private SentFile Send(BinaryWriter writer, ScannedFile file, SentFile? sent, CancellationToken ct)
+    {
+        var (entry, status) = (file.Entry, file.Status);
+        var next = new SentFile(entry.Type, (status.Inode, status.Bytes, status.ModifiedAt, status.ChangedAt));
+        if (sent is not null && IsUnchanged(sent, next))
+            return sent;
+        var isKept = sent?.Type == entry.Type && entry.Type is FileEntryType.File or FileEntryType.Directory;
+        if (!isKept)
+            WriteEntry(writer, FolderSyncOperation.Create, entry);
+        if (file.Content is { } content)
+            next = next with { Blocks = SendContent(writer, entry, content, isKept ? sent?.Blocks : null, ct) };
+        if (entry.Type is not (FileEntryType.Directory or FileEntryType.HardLink))
+            WriteEntry(writer, FolderSyncOperation.SetMetadata, entry);
+        return next;
+    }
+
+    // A hard link is always made again, because the entry that it refers to may have been.
+    private static bool IsUnchanged(SentFile sent, SentFile next) =>
+        sent.IsSettled && sent.Type == next.Type && sent.Version == next.Version && next.Type != FileEntryType.HardLink;
+
+    /// <param name="sent">The checksums of the receiver's blocks, by offset; null if it has none.</param>
+    /// <returns>The same after this pass.</returns>
+    private Dictionary<long, UInt128> SendContent(BinaryWriter writer, FileEntry entry, SafeFileHandle content, Dictionary<long, UInt128>? sent, CancellationToken ct)
+    {
+        writer.Write((byte)FolderSyncOperation.OpenFile);
+        writer.Write(entry.Path);
+        writer.Write(entry.Bytes);
+        var hashes = new Dictionary<long, UInt128>();
+        foreach (var parts in FileExtent.FindAll(content, entry.Bytes).SelectMany(e => e.Split(BlockBytes)).GroupBy(e => e.Offset - (e.Offset % BlockBytes)))
+        {
+            ct.ThrowIfCancellationRequested();
+            var block = new FileExtent(parts.Key, Math.Min(BlockBytes, entry.Bytes - parts.Key));
+            hashes[block.Offset] = SendBlock(writer, content, block, [.. parts], sent?.Remove(block.Offset, out var old) is true ? old : null);
+        }
+
+        foreach (var offset in (sent?.Keys.AsEnumerable() ?? []).Where(offset => offset < entry.Bytes))
+            WriteRange(writer, FolderSyncOperation.PunchHole, new FileExtent(offset, Math.Min(BlockBytes, entry.Bytes - offset)));
+        return hashes;
+    }
+
+    /// <param name="parts">The ranges of the block that hold data. Only these are read, so that the checksum is that of what is sent.</param>
+    private UInt128 SendBlock(BinaryWriter writer, SafeFileHandle content, FileExtent block, List<FileExtent> parts, UInt128? sent)
+    {
+        var bytes = _block.AsSpan(0, (int)block.Length);
+        var hasHoles = parts[0] != block;
+        if (hasHoles)
+            bytes.Clear();
+        foreach (var part in parts)
+            FileExtent.Read(content, bytes.Slice((int)(part.Offset - block.Offset), (int)part.Length), part.Offset);
+        var hash = XxHash128.HashToUInt128(bytes);
+        if (hash == sent)
+            return hash;
+        if (hasHoles && sent is not null)
+            WriteRange(writer, FolderSyncOperation.PunchHole, block);
+        foreach (var part in parts)
+        {
+            WriteRange(writer, FolderSyncOperation.Write, part);
+            writer.Write(bytes.Slice((int)(part.Offset - block.Offset), (int)part.Length));
+        }
+
+        WriteRange(writer, FolderSyncOperation.VerifyBlock, block);
+        WriteHash(writer, hash);
+        return hash;
+    }
+
+    private static void WriteEntry(BinaryWriter writer, FolderSyncOperation operation, FileEntry entry)
+    {
+        writer.Write((byte)operation);
+        entry.Write(writer);
+    }
+
+    private static void WriteRange(BinaryWriter writer, FolderSyncOperation operation, FileExtent range)
+    {
+        writer.Write((byte)operation);
+        writer.Write(range.Offset);
+        writer.Write((int)range.Length);
+    }
+
+    private static void WriteHash(BinaryWriter writer, UInt128 hash)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        BinaryPrimitives.WriteUInt128LittleEndian(bytes, hash);
+        writer.Write(bytes);
+    }
+
+    /// <summary>An entry as the receiver has it.</summary>
+    private sealed record SentFile(FileEntryType Type, (ulong Inode, long Bytes, FileTime ModifiedAt, FileTime ChangedAt) Version)
+    {
+        /// <summary>An equal <see cref="Version"/> proves that it has not changed.</summary>
+        public bool IsSettled { get; init; }
+
+        public Dictionary<long, UInt128>? Blocks { get; init; }
+    }
+}

@@ -1,0 +1,114 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Gantry.Worker.Volumes.Files;
+
+/// <summary>Creates and removes entries below a folder. No path and no link can lead it outside of that folder.</summary>
+/// <remarks>
+/// Methods throw <see cref="IOException"/> if the file system refuses, and <see cref="InvalidDataException"/> for a path
+/// that is invalid or whose parent is no folder.
+/// </remarks>
+internal sealed class FolderWriter(FolderHandle root)
+{
+    private const int OwnerOnly = 0x1c0;
+
+    /// <summary>Creates an empty entry in place of whatever has its path. A folder that exists keeps its content.</summary>
+    public void Create(FileEntry entry)
+    {
+        var (parent, name) = OpenParent(entry.Path);
+        using var folder = parent ?? throw CreateMissingParentException(entry.Path);
+        if (entry.Type == FileEntryType.Directory && folder.FindStatus(name) is { Type: FileEntryType.Directory })
+            return;
+        if (name == FolderHandle.Self)
+            throw new InvalidDataException("The root of a volume must be a folder.");
+        Remove(folder, name, depth: 0);
+        if (entry.Type == FileEntryType.File)
+            folder.CreateFile(name);
+        else
+            LibC.Check(CreateOther(folder, LibC.ToBytes(name), entry), "create", entry.Path);
+    }
+
+    /// <summary>Opens a regular file for reading and writing.</summary>
+    public SafeFileHandle OpenFile(string path)
+    {
+        var (parent, name) = OpenParent(path);
+        using var folder = parent ?? throw CreateMissingParentException(path);
+        return folder.OpenFile(name, isWritable: true) ?? throw new InvalidDataException($"'{path}' is not a regular file.");
+    }
+
+    /// <summary>Sets owner, extended attributes, mode and time. Do so after its content is complete.</summary>
+    public void SetMetadata(FileEntry entry)
+    {
+        var (parent, name) = OpenParent(entry.Path);
+        using var folder = parent ?? throw CreateMissingParentException(entry.Path);
+        var bytes = LibC.ToBytes(name);
+
+        // In this order: a change of the owner clears setuid bits and capabilities.
+        LibC.Check(LibC.SetOwner(folder.Handle, bytes, entry.User, entry.Group, LibC.AtNoFollow), "set the owner of", entry.Path);
+        folder.WriteAttributes(name, entry.Attributes);
+        if (entry.Type != FileEntryType.SymbolicLink)
+            LibC.Check(LibC.SetMode(folder.Handle, bytes, entry.Mode, LibC.AtNoFollow), "set the mode of", entry.Path);
+        var (seconds, nanoseconds) = entry.ModifiedAt;
+        LibC.Check(LibC.SetTimes(folder.Handle, bytes, [seconds, nanoseconds, seconds, nanoseconds], LibC.AtNoFollow), "set the time of", entry.Path);
+    }
+
+    /// <summary>Removes an entry with everything in it, if it exists.</summary>
+    public void Remove(string path)
+    {
+        var (parent, name) = OpenParent(path);
+        using var folder = parent;
+        if (folder is not null)
+            Remove(folder, name, depth: 0);
+    }
+
+    /// <summary>Removes everything in the root.</summary>
+    public void Clear() => root.List().ForEach(Remove);
+
+    private static void Remove(FolderHandle folder, string name, int depth)
+    {
+        var bytes = LibC.ToBytes(name);
+        if (LibC.Unlink(folder.Handle, bytes, flags: 0) == 0 || LibC.LastError == LibC.NoEntry)
+            return;
+        if (LibC.LastError != LibC.IsADirectory || depth > FolderScanner.MaxDepth)
+            throw LibC.CreateException("remove", name);
+        using (var child = folder.OpenFolder(name))
+            child?.List().ForEach(entry => Remove(child, entry, depth + 1));
+        LibC.Check(LibC.Unlink(folder.Handle, bytes, LibC.AtRemoveDirectory), "remove", name);
+    }
+
+    private static InvalidDataException CreateMissingParentException(string path) => new($"The parent of '{path}' is not a folder.");
+
+    // Source: glibc, sysmacros.h.
+    private static ulong EncodeDevice(ulong major, ulong minor) =>
+        ((major & 0xfff) << 8) | ((major & ~0xfffUL) << 32) | (minor & 0xff) | ((minor & ~0xffUL) << 12);
+
+    private int CreateOther(FolderHandle folder, byte[] name, FileEntry entry)
+    {
+        if (entry.Type == FileEntryType.Directory)
+            return LibC.CreateDirectory(folder.Handle, name, OwnerOnly);
+        if (entry.Type == FileEntryType.SymbolicLink)
+            return LibC.CreateSymbolicLink(LibC.ToBytes(entry.LinkTarget), folder.Handle, name);
+        if (entry.Type != FileEntryType.HardLink)
+            return LibC.CreateNode(folder.Handle, name, (int)entry.Type, EncodeDevice(entry.DeviceMajor, entry.DeviceMinor));
+        var (parent, first) = OpenParent(entry.LinkTarget);
+        using var firstFolder = parent ?? throw CreateMissingParentException(entry.LinkTarget);
+        return LibC.CreateLink(firstFolder.Handle, LibC.ToBytes(first), folder.Handle, name, flags: 0);
+    }
+
+    /// <returns>The folder, which the caller disposes, or null if it does not exist; and the name of the entry in it.</returns>
+    private (FolderHandle? Folder, string Name) OpenParent(string path)
+    {
+        if (path.Length == 0)
+            return (root.OpenFolder(FolderHandle.Self), FolderHandle.Self);
+        var names = path.Split('/');
+        if (names.Any(name => name is "" or "." or ".." || name.Any(c => c is '\0' or > '\u00ff')))
+            throw new InvalidDataException($"'{path}' is not a valid path in a volume.");
+        var folder = root.OpenFolder(FolderHandle.Self);
+        foreach (var name in names[..^1])
+        {
+            using var parent = folder;
+            folder = parent?.OpenFolder(name);
+        }
+
+        return (folder, names[^1]);
+    }
+}

@@ -1,0 +1,298 @@
+using System.Collections.Concurrent;
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Docker.Wire;
+
+namespace Gantry.Worker.Volumes;
+
+/// <summary>Named volumes of this node. Data is removed only when the manager explicitly says so.</summary>
+internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
+{
+    // Both lists are stored in the node's record; a thousand names add at most about 64 kB.
+    private const int MostTold = 1_000;
+
+    private readonly ChangeSignal _made = new();
+    private readonly ChangeSignal _surveyed = new();
+    private readonly ConcurrentDictionary<string, VolumeInitializationLock> _firstUses = new();
+    private volatile Dictionary<string, VolumeSpec> _assigned = [];
+
+    public string ClusterId => clusterId;
+
+    /// <summary>Like <see cref="NodeNetworkProvisioner.NextMade"/>, for volumes.</summary>
+    public Task NextMade => _made.Next;
+
+    public VolumeMarkers Markers { get; } = new();
+
+    public VolumeTransferLock Transfers { get; } = new();
+
+    public void Assign(IReadOnlyList<VolumeSpec> volumes)
+    {
+        _assigned = volumes.ToDictionary(v => v.Name);
+        RequestReport();
+        _surveyed.Raise();
+    }
+
+    /// <summary>Makes the worker report its volumes now, instead of at its next regular look.</summary>
+    public void RequestReport() => _made.Raise();
+
+    /// <summary>
+    /// Creates a new volume, or uses the existing one unchanged. If its data should be here and is not, this waits until a
+    /// user has restored or reset it.
+    /// </summary>
+    /// <param name="mustBePlain">See <see cref="RequirePlain"/>.</param>
+    /// <param name="waiting">Called with what it waits for, for people.</param>
+    /// <exception cref="EngineException">It cannot be created, is external and missing, or is not plain.</exception>
+    public Task EnsureAsync(string volume, bool mustBePlain, Action<string> waiting, CancellationToken ct) =>
+        EnsureAsync(new VolumeSpec(volume), mustBePlain, waiting, ct);
+
+    /// <summary>Like <see cref="EnsureAsync(string, bool, Action{string}, CancellationToken)"/>, for an <see cref="AnonymousVolume"/>.</summary>
+    /// <param name="spec">With the stack of its task.</param>
+    public async Task EnsureAnonymousAsync(VolumeSpec spec, Action<string> waiting, CancellationToken ct)
+    {
+        // Anybody can work out the name, and another stack must not choose what the task finds there.
+        if (await FindAsync(spec.Name, ct) is { } found && found.Labels.GetValueOrDefault(GantryObjectLabels.Stack) != spec.Stack)
+            throw EngineException.Refused(null, new EngineCallDescription("mount the volume", spec.Name), $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. Remove it, or mount a named volume at its path");
+        await EnsureAsync(spec, mustBePlain: false, waiting, ct);
+    }
+
+    /// <summary>Creates a volume that belongs to this cluster.</summary>
+    /// <param name="mustBePlain">See <see cref="RequirePlain"/>.</param>
+    /// <exception cref="EngineException">It cannot be created, or is not plain.</exception>
+    public async Task<VolumeDetails> CreateAsync(VolumeSpec spec, bool mustBePlain, CancellationToken ct)
+    {
+        if (mustBePlain && HostPrivilegeDetector.ReachesOut(spec))
+            throw NotPlain(spec.Name);
+        var created = await engine.Volumes.CreateAsync(
+            new CreateVolumeRequest(spec.Name)
+            {
+                Driver = spec.Driver,
+                DriverOpts = spec.Options.Count == 0 ? null : spec.Options,
+                Labels = GantryObjectLabels.Of(clusterId, spec.Stack, spec.Labels),
+            },
+            ct);
+        _firstUses.TryRemove(spec.Name, out _);
+        _made.Raise();
+        return created;
+    }
+
+    /// <returns>Why no task may use this copy, for people; null if it is the current one.</returns>
+    public string? FindProblem(VolumeDetails volume) => Markers.Reconcile(volume, GetAssigned)?.State switch
+    {
+        null or VolumeCopyState.Current or VolumeCopyState.Shared => null,
+        VolumeCopyState.Incomplete => $"A restore of volume {volume.Name} on this node has not finished.",
+        VolumeCopyState.Stale or VolumeCopyState.Replaced or VolumeCopyState.Missing or VolumeCopyState.Unrecognized =>
+            $"The copy of volume {volume.Name} on this node is not the current one.",
+        _ => throw new ArgumentOutOfRangeException(nameof(volume)),
+    };
+
+    /// <summary>Lists the running and paused containers that mount a volume.</summary>
+    public Task<IReadOnlyList<ContainerSummary>> ListRunningUsersAsync(string volume, CancellationToken ct) =>
+        engine.Containers.ListAsync(EngineObjectFilter.None.And("volume", volume), all: false, ct);
+
+    /// <summary>Checks a volume as it is here, which the manager may not have known at the deploy.</summary>
+    /// <exception cref="EngineException">It is not of this cluster, or leads out of the engine's folder.</exception>
+    public void RequirePlain(VolumeDetails volume)
+    {
+        if (!IsOurs(volume) || HostPrivilegeDetector.ReachesOut(SpecOf(volume, wanted: null)))
+            throw NotPlain(volume.Name);
+    }
+
+    /// <summary>
+    /// Creates a container that mounts these volumes. The engine fills a new volume from the image while it creates the
+    /// first container, and one created meanwhile would start with part of the files: so the first is created alone.
+    /// </summary>
+    /// <param name="create">Failed ones do not count.</param>
+    public async Task<T> MountAsync<T>(IEnumerable<string> volumes, Func<Task<T>> create, CancellationToken ct)
+    {
+        var taken = new List<VolumeInitializationLock>();
+        var isCreated = false;
+        try
+        {
+            // In order of their names, or two containers could wait for each other.
+            foreach (var use in volumes.Distinct().Order(StringComparer.Ordinal).Select(v => _firstUses.GetOrAdd(v, _ => new VolumeInitializationLock())))
+            {
+                if (await use.BeginAsync(ct))
+                    taken.Add(use);
+            }
+
+            var created = await create();
+            isCreated = true;
+            return created;
+        }
+        finally
+        {
+            taken.ForEach(u => u.End(isCreated));
+        }
+    }
+
+    /// <summary>Lists the engine's current volumes in one call.</summary>
+    public async Task<NodeVolumeList> SurveyAsync(CancellationToken ct)
+    {
+        // Before the list: a volume that is created meanwhile must not count as missing.
+        var assigned = _assigned;
+        var volumes = (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct))
+            .Where(v => !v.Labels.ContainsKey(VolumeMoveTarget.StagingLabel) && (IsOurs(v) || assigned.ContainsKey(v.Name) || !IsNamedByEngine(v)))
+            .OrderBy(v => v.Name, StringComparer.Ordinal)
+            .ToList();
+        var missing = assigned.Values.ExceptBy(volumes.Select(v => v.Name), v => v.Name).Select(VolumeCopyRules.DescribeMissing);
+        var list = new NodeVolumeList(
+            [.. volumes.Where(v => !IsOurs(v)).Select(v => v.Name).Take(MostTold)],
+            [.. volumes.Where(v => IsOurs(v) || assigned.GetValueOrDefault(v.Name) is { External: false }).Select(v => SpecOf(v, assigned.GetValueOrDefault(v.Name))).Take(MostTold)],
+            [.. missing.Concat(volumes.Select(v => Markers.Reconcile(v, GetAssigned))).OfType<VolumeCopy>().Take(MostTold)]);
+        _surveyed.Raise();
+        return list;
+    }
+
+    /// <summary>Removes a volume that has our label; foreign ones are kept. Idempotent.</summary>
+    /// <returns>False while a container still uses it.</returns>
+    public async Task<bool> RemoveAsync(string volume, CancellationToken ct)
+    {
+        if (await FindAsync(volume, ct) is not { } found || !IsOurs(found))
+            return true;
+        try
+        {
+            await engine.Volumes.RemoveAsync(volume, force: false, ct);
+            return true;
+        }
+        catch (EngineException inUse) when (inUse.IsConflict)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Removes a volume for a user who asked for it by name. Idempotent.</summary>
+    /// <param name="allowsForeign">Also removes a stale copy that Gantry did not create.</param>
+    /// <returns>Why it was not removed; null if it is gone.</returns>
+    public async Task<string?> RemoveNamedAsync(string volume, bool allowsForeign, CancellationToken ct) => await Transfers.TryRunAsync(volume, async () =>
+    {
+        if (await FindAsync(volume, ct) is not { } found)
+            return;
+        if (!IsOurs(found) && !(allowsForeign && VolumeFolder.Find(found)?.ReadMarker() is { State: VolumeCopyState.Stale }))
+            throw new InvalidDataException($"The volume was not created by Gantry. If nothing else uses it, remove it on the node: docker volume rm {volume}");
+        var users = await engine.Containers.ListAsync(EngineObjectFilter.None.And("volume", volume), all: true, ct);
+        if (users.Where(u => !IsEndedTask(u)).ToList() is { Count: > 0 } others)
+            throw new InvalidDataException($"Containers still use the volume: {string.Join(", ", others.Select(u => $"{u.Name} ({u.State})"))}. Remove these containers on the node first: docker rm");
+
+        // They are only kept for their logs.
+        foreach (var ended in users)
+            await engine.Containers.RemoveAsync(ended.Id, force: false, volumes: true, ct);
+        await engine.Volumes.RemoveAsync(volume, force: false, ct);
+        RequestReport();
+    });
+
+    public bool IsOurs(VolumeDetails volume) => volume.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;
+
+    /// <returns>Null if the engine has no such volume.</returns>
+    public async Task<VolumeDetails?> FindAsync(string volume, CancellationToken ct)
+    {
+        try
+        {
+            return await engine.Volumes.InspectAsync(volume, ct);
+        }
+        catch (EngineException missing) when (missing.IsNotFound)
+        {
+            return null;
+        }
+    }
+
+    private VolumeSpec GetAssigned(string volume) => _assigned.GetValueOrDefault(volume) ?? new VolumeSpec(volume);
+
+    /// <param name="fallback">How to create it if the manager has not said so.</param>
+    private async Task EnsureAsync(VolumeSpec fallback, bool mustBePlain, Action<string> waiting, CancellationToken ct)
+    {
+        for (string? reported = null; ;)
+        {
+            var next = _surveyed.Next;
+            if (await TryEnsureAsync(_assigned.GetValueOrDefault(fallback.Name) ?? fallback, mustBePlain, ct) is not { } problem)
+                return;
+            if (problem != reported)
+                waiting(reported = problem);
+            await next.WaitAsync(ct);
+        }
+    }
+
+    /// <returns>What to wait for; null if the volume is ready.</returns>
+    private async Task<string?> TryEnsureAsync(VolumeSpec spec, bool mustBePlain, CancellationToken ct)
+    {
+        if (await FindAsync(spec.Name, ct) is { } found)
+        {
+            if (mustBePlain)
+                RequirePlain(found);
+            return FindProblem(found);
+        }
+
+        if (VolumeCopyRules.DescribeMissing(spec) is not null || spec.StaleUpTo is not null)
+            return $"Volume {spec.Name} is missing on this node. It is not created again, because it had data.";
+        if (spec.External)
+            throw EngineException.Refused(null, new EngineCallDescription("mount the volume", spec.Name), "it is an external volume that does not exist on this node. Create it first");
+        return FindProblem(await CreateAsync(spec, mustBePlain, ct));
+    }
+
+    private static EngineException NotPlain(string volume) => EngineException.Refused(
+        null, new EngineCallDescription("mount the volume", volume), "on this node it was not created by Gantry, or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
+
+    private static VolumeSpec SpecOf(VolumeDetails made, VolumeSpec? wanted) => new(made.Name)
+    {
+        Stack = made.Labels.GetValueOrDefault(GantryObjectLabels.Stack),
+        Driver = made.Driver,
+        Options = made.Options,
+        Labels = GantryObjectLabels.FromFile(made.Labels, wanted?.Labels ?? new Dictionary<string, string>()),
+    };
+
+    private bool IsEndedTask(ContainerSummary container) =>
+        container.State == "exited" && container.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;
+
+    private static bool IsNamedByEngine(VolumeDetails volume) => volume.Name.Length == 64 && volume.Name.All(char.IsAsciiHexDigitLower);
+}
+
+/// <summary>The volumes of this node, from the engine's list.</summary>
+/// <param name="Foreign">Names of volumes that this cluster did not create, without the anonymous ones, which nobody
+/// can mount by name.</param>
+/// <param name="Made">Our own volumes and the assigned ones of others, with the settings that the engine reports.</param>
+/// <param name="Copies">See <see cref="Model.Nodes.Node.VolumeCopies"/>.</param>
+internal sealed record NodeVolumeList(IReadOnlyList<string> Foreign, IReadOnlyList<VolumeSpec> Made, IReadOnlyList<VolumeCopy> Copies);
+
+/// <summary>The creation of the first container that mounts a volume. Others wait for its end.</summary>
+internal sealed class VolumeInitializationLock
+{
+    private readonly Lock _lock = new();
+    private TaskCompletionSource? _running;
+    private bool _isOver;
+
+    /// <returns>False if it is over; true if the caller creates a container that may be the first, and must <see cref="End"/> it.</returns>
+    public async Task<bool> BeginAsync(CancellationToken ct)
+    {
+        while (true)
+        {
+            Task other;
+            lock (_lock)
+            {
+                if (_isOver)
+                    return false;
+                if (_running is null)
+                {
+                    _running = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                    return true;
+                }
+
+                other = _running.Task;
+            }
+
+            await other.WaitAsync(ct);
+        }
+    }
+
+    public void End(bool isCreated)
+    {
+        TaskCompletionSource? ended;
+        lock (_lock)
+        {
+            _isOver = isCreated;
+            (ended, _running) = (_running, null);
+        }
+
+        ended?.SetResult();
+    }
+}

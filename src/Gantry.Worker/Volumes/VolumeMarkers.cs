@@ -1,0 +1,71 @@
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Docker.Wire;
+
+namespace Gantry.Worker.Volumes;
+
+/// <summary>Keeps the generation and state that are stored with each of this node's volumes. Thread-safe.</summary>
+internal sealed class VolumeMarkers
+{
+    private readonly Lock _lock = new();
+
+    /// <summary>Updates the marker of a volume to what the manager has assigned.</summary>
+    /// <param name="getAssigned">Called under the lock, so that an outdated assignment never overwrites a newer marker.</param>
+    /// <returns>What the node reports about its copy; null if it knows nothing.</returns>
+    public VolumeCopy? Reconcile(VolumeDetails volume, Func<string, VolumeSpec> getAssigned)
+    {
+        if (!new VolumeSpec(volume.Name) { Driver = volume.Driver, Options = volume.Options }.IsLocal)
+            return new VolumeCopy(volume.Name, 0, VolumeCopyState.Shared);
+        lock (_lock)
+        {
+            var assigned = getAssigned(volume.Name);
+            var copy = VolumeFolder.Find(volume) is { } folder
+                ? VolumeCopyRules.Describe(assigned, Update(folder, assigned))
+                : Assume(assigned);
+            return AddOwner(volume, copy);
+        }
+    }
+
+    /// <summary>Replaces the marker of a volume. Does nothing if its folder is not accessible.</summary>
+    /// <exception cref="IOException">It cannot be written.</exception>
+    public void Write(VolumeDetails volume, Func<VolumeCopy?, VolumeCopy> change)
+    {
+        lock (_lock)
+        {
+            if (VolumeFolder.Find(volume) is { } folder)
+                folder.WriteMarker(change(folder.ReadMarker()));
+        }
+    }
+
+    // Without access to the engine's folders, a volume of that name is taken to be what the manager says.
+    private static VolumeCopy? Assume(VolumeSpec assigned) =>
+        assigned.Home is { } home ? VolumeCopyRules.CreateCurrent(assigned.Name, home) : VolumeCopyRules.GetNextMarker(assigned, null);
+
+    private static VolumeCopy? Update(VolumeFolder folder, VolumeSpec assigned)
+    {
+        var marker = folder.ReadMarker();
+        if (VolumeCopyRules.GetNextMarker(assigned, marker) is not { } next || AreEqual(marker, next))
+            return marker;
+        try
+        {
+            folder.WriteMarker(next);
+            return next;
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+        {
+            // Usually a full disk. Tasks wait for a home that could not be marked, and the next report tries again.
+            return marker;
+        }
+    }
+
+    private static bool AreEqual(VolumeCopy? one, VolumeCopy other) =>
+        one is not null && (one.Generation, one.State) == (other.Generation, other.State) && one.Slots.SequenceEqual(other.Slots);
+
+    private static VolumeCopy? AddOwner(VolumeDetails volume, VolumeCopy? copy) =>
+        volume.Labels.TryGetValue(AnonymousVolume.PathLabel, out var path)
+        && volume.Labels.TryGetValue(AnonymousVolume.ServiceLabel, out var service)
+        && volume.Labels.TryGetValue(GantryObjectLabels.Stack, out var stack)
+            ? (copy ?? new VolumeCopy(volume.Name, 0, VolumeCopyState.Current)) with { Service = $"{stack}_{service}", Path = path }
+            : copy;
+}
