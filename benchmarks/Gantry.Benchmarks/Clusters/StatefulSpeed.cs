@@ -7,6 +7,7 @@ internal static class StatefulSpeed
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct) =>
     [
+        await VolumeMoveSpeed.MeasureAsync(ct),
         await DatabaseRestartSpeed.MeasureAsync(run, ct),
     ];
 }
