@@ -13,7 +13,7 @@ namespace Gantry.ClusterTests.Shop;
 [Collection(nameof(Alone))]
 public sealed class ShopTests(ITestOutputHelper output)
 {
-    private static readonly ShopStep[] ShortRun = [ShopStep.KillContainer, ShopStep.KillWorker, ShopStep.Release];
+    private static readonly ShopStep[] ShortRun = [ShopStep.KillWorker, ShopStep.RestoreElsewhere, ShopStep.Move, ShopStep.Release, ShopStep.FailRelease];
 
     [Fact]
     public async Task Orders_succeed_after_every_step_none_is_lost_and_two_databases_never_share_a_folder()
