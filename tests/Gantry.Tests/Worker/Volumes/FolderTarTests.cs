@@ -31,8 +31,7 @@ public sealed class FolderTarTests : IDisposable
     [Fact]
     public void GNU_tar_extracts_a_backup()
     {
-        // GNU tar sets a default ACL before it creates the entries of its folder, which then inherit it.
-        _source.Run($"{SampleFolder.Everything}\nsetfacl -k sub");
+        _source.Run(SampleFolder.Everything);
 
         WriteArchive();
         _target.Run($"tar {TarOptions} -xf {Archive} --transform 's,^volume,.,S' --delay-directory-restore");
