@@ -133,13 +133,18 @@ internal static class StackStateDiffBuilder
             return null;
         if (VolumeProblem.Find(after, volume) is { } problem)
             return new PlannedResourceChange(change.Name, PlannedChangeType.None, problem.Reason) { Candidates = problem.Candidates };
+        if (FindGlobalNodes(after, change.Name) is not null)
+            return null;
         var known = before.FindVolume(change.Name) is { } old && (old.Stack is not null || old.Spec.External) ? old.Homes : [];
         var found = volume.Homes.Where(home => home.State != VolumeHomeState.New && known.All(k => k.Node != home.Node)).Select(home => after.Find(home.Node)).OfType<Node>().ToList();
-        if (found.Count == 0)
-            return null;
-        var foreign = found.Exists(node => node.ForeignVolumes.Contains(change.Name)) ? ", which was not created by Gantry and is never removed" : "";
+        return found.Count == 0 ? null : new PlannedResourceChange(change.Name, PlannedChangeType.None, DescribeExisting(volume, found, before));
+    }
+
+    private static string DescribeExisting(Volume volume, List<Node> found, Snapshot before)
+    {
+        var foreign = found.Exists(node => node.ForeignVolumes.Contains(volume.Name)) ? ", which was not created by Gantry and is never removed" : "";
         var drift = NetworkAndVolumeDriftDetector.Of(before, volume.Spec) is { Count: > 0 } differences ? $"; it {NetworkAndVolumeDriftDetector.Note(before, differences)}" : "";
-        return new PlannedResourceChange(change.Name, PlannedChangeType.None, $"uses the existing volume on {string.Join(", ", found.Select(n => n.Name).Order(StringComparer.Ordinal))}{foreign}{drift}");
+        return $"uses the existing volume on {string.Join(", ", found.Select(n => n.Name).Order(StringComparer.Ordinal))}{foreign}{drift}";
     }
 
     private static PlannedResourceChange AsMade(PlannedResourceChange change, Snapshot before, Dictionary<string, IReadOnlyDictionary<NodeId, string>> drifted) =>
@@ -154,7 +159,7 @@ internal static class StackStateDiffBuilder
     private static PlannedResourceChange AsFound(PlannedResourceChange change, Snapshot before, Snapshot after)
     {
         // Volumes of a removed stack are deleted from the store with it.
-        var homes = (after.FindVolume(change.Name) ?? before.FindVolume(change.Name))?.Nodes ?? [];
+        var homes = FindGlobalNodes(after, change.Name) ?? (after.FindVolume(change.Name) ?? before.FindVolume(change.Name))?.Nodes ?? [];
         var finders = homes.Select(after.Find).OfType<Node>().Where(n => n.ForeignVolumes.Contains(change.Name)).Select(n => n.Name).ToList();
         if (finders.Count == 0)
             return change;
@@ -167,6 +172,13 @@ internal static class StackStateDiffBuilder
             _ => change,
         };
     }
+
+    /// <summary>Copies attract no task of a global service: it uses those on the nodes where it runs.</summary>
+    /// <returns>Null unless only global services mount the volume.</returns>
+    private static IReadOnlyList<NodeId>? FindGlobalNodes(Snapshot state, string volume) =>
+        state.FindUses(volume) is [_, ..] uses && uses.TrueForAll(use => use.IsGlobal)
+            ? [.. uses.SelectMany(use => state.GetSlots(use.Service)).Select(slot => slot.Node).OfType<NodeId>().Distinct()]
+            : null;
 
     private static StackRevision? SpecsOf(Snapshot state, string stack) =>
         state.FindStack(stack) is { } found ? state.FindStackRevision(stack, found.AppliedRevision) : null;
