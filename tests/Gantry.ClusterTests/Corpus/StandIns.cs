@@ -16,12 +16,15 @@ namespace Gantry.ClusterTests.Corpus;
 /// </summary>
 internal static partial class StandIns
 {
+    /// <summary>The stub creates this file in its container when it first passes as a health check.</summary>
+    public const string CheckedFile = "/dev/shm/checked";
+
     private const string StubPath = "stand-in";
 
     // A check is started by the engine, or by the shell that the engine started for it.
-    private const string Stub = """
+    private const string Stub = $$"""
         #!/bin/sh
-        if [ $$ -ne 1 ] && [ $PPID -ne 1 ]; then echo PONG; exit 0; fi
+        if [ $$ -ne 1 ] && [ $PPID -ne 1 ]; then [ -e {{CheckedFile}} ] || : >{{CheckedFile}}; echo PONG; exit 0; fi
         case "$*" in *migrat*) exit 0;; esac
         trap 'exit 0' TERM INT
         while :; do sleep 3600 & wait $!; done

@@ -53,7 +53,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         return Assert.IsType<ComposeReadResult.ValidStack>(ComposeReader.Read(name, bundle)).Stack;
     }
 
-    // What the engine says: when each container started, was first found healthy, and ended.
+    // What the engine and the stand-ins say: when each container started, first passed its check, and ended.
     private async Task AssertOrderAsync(StackSpec stack, ServiceSpec service)
     {
         var own = await InspectAsync(stack.Name, service.Name);
@@ -62,32 +62,32 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         {
             foreach (var other in await InspectAsync(stack.Name, dependency.Service))
             {
-                var met = MetAt(dependency.Condition, other);
+                var met = await FindMetAtAsync(dependency.Condition, other);
                 Assert.True(met <= started, $"{service.Name} started at {started:O}, before {dependency.Service} was {dependency.Condition} at {met:O}.");
             }
         }
 
         if (service.Container.HealthCheck is { Test: not (["NONE"] or []) })
-            Assert.All(own, c => Assert.Equal("healthy", c.GetProperty("Health").GetProperty("Status").GetString()));
+            await Assert.AllAsync(own, async c => Assert.NotNull(await FindMetAtAsync(DependencyCondition.Healthy, c)));
     }
 
-    private static DateTimeOffset MetAt(DependencyCondition condition, JsonElement state)
+    /// <returns>Null if the container has not met the condition.</returns>
+    private async Task<DateTimeOffset?> FindMetAtAsync(DependencyCondition condition, JsonElement container)
     {
         if (condition is DependencyCondition.CompletedSuccessfully)
-            return Time(state, "FinishedAt");
+            return Time(container, "FinishedAt");
 
         // A real image may bring a check that the file does not name; its stand-in has none.
-        var isChecked = condition is DependencyCondition.Healthy && state.TryGetProperty("Health", out _);
-        if (!isChecked)
-            return Time(state, "StartedAt");
+        if (condition is not DependencyCondition.Healthy || !container.GetProperty("State").TryGetProperty("Health", out var health))
+            return Time(container, "StartedAt");
 
-        // The engine keeps the last five. On a slow machine all of them have passed, and the first that did is not among them.
-        List<JsonElement> checks = [.. state.GetProperty("Health").GetProperty("Log").EnumerateArray()];
-        return checks.Count == 5 && checks.All(HasPassed)
-            ? Time(state, "StartedAt")
-            : checks.Where(HasPassed).Min(c => c.GetProperty("End").GetDateTimeOffset());
+        // The worker runs the check before the engine does, so the engine's log lacks the first pass.
+        const string ReadTime = $"busybox stat -c %y {StandIns.CheckedFile} 2>/dev/null; true";
+        if (await DockerAsync("exec", container.GetProperty("Id").GetString()!, "sh", "-c", ReadTime) is { Length: > 0 } passed)
+            return DateTimeOffset.Parse(passed, CultureInfo.InvariantCulture);
 
-        static bool HasPassed(JsonElement check) => check.GetProperty("ExitCode").GetInt32() == 0;
+        // The check uses only programs of busybox.
+        return health.GetProperty("Status").GetString() == "healthy" ? Time(container, "StartedAt") : null;
     }
 
     private async Task<IReadOnlyList<JsonElement>> InspectAsync(string stack, string service)
@@ -95,11 +95,11 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         var ids = await DockerAsync("ps", "-aq", "--filter", $"label=dev.gantry.stack={stack}", "--filter", $"label=dev.gantry.service={service}");
         Assert.NotEqual("", ids);
         using var states = JsonDocument.Parse(await DockerAsync(["inspect", .. ids.Split('\n')]));
-        return [.. states.RootElement.EnumerateArray().Select(c => c.GetProperty("State").Clone())];
+        return [.. states.RootElement.EnumerateArray().Select(c => c.Clone())];
     }
 
-    private static DateTimeOffset Time(JsonElement state, string member) =>
-        DateTimeOffset.Parse(state.GetProperty(member).GetString()!, CultureInfo.InvariantCulture);
+    private static DateTimeOffset Time(JsonElement container, string member) =>
+        DateTimeOffset.Parse(container.GetProperty("State").GetProperty(member).GetString()!, CultureInfo.InvariantCulture);
 
     // On the engine, in the kernel, and in our own data, which keeps what happened but nothing that is.
     private async Task<Dictionary<string, string>> TracesAsync()
