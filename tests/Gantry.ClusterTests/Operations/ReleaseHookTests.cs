@@ -70,7 +70,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
                     working_dir: /etc
                     environment: {WITH: with}
                     privileged: {{{(isPrivileged ? "true" : "false")}}}
-                deploy: {replicas: 2}
+                deploy: {replicas: 2, update_config: {order: start-first}}
             volumes: {log: {}}
             """;
         (await _project.DeployAsync(Version("v1"))).Expect(0);

@@ -7,7 +7,7 @@ internal static class MountRows
     [
         new("volumes", "main", "volumes: ['data:/data:ro,z', './made:/made']\nFILE volumes: {data: }", "$ touch /data/x; ls /made", "touch: /data/x: Read-only file system\nwitness"),
         new("volumes", "main", "volumes: ['data:/again:ro,z']", "{{range .Mounts}}{{if eq .Destination \"/again\"}}{{.Name}} {{.Mode}}{{end}}{{end}}", "@STACK_data ro,z"),
-        new("volumes", "main", "volumes: ['/unnamed']", "{{range .Mounts}}{{if eq .Destination \"/unnamed\"}}{{.Type}} {{.RW}} {{len .Name}}{{end}}{{end}}", "volume true 64"),
+        new("volumes", "main", "volumes: ['/unnamed']", "{{range .Mounts}}{{if eq .Destination \"/unnamed\"}}{{.Type}} {{.RW}} {{.Name}}{{end}}{{end}}", "volume true @STACK_main.1.unnamed-c51cd3"),
         new("volumes[].type volumes[].source volumes[].target volumes[].read_only", "main", "volumes: [{type: bind, source: ./made, target: /long, read_only: true}]", "$ touch /long/x; ls /long", "touch: /long/x: Read-only file system\nwitness"),
         new("volumes[].bind.create_host_path", "main", "volumes: [{type: bind, source: ./absent, target: /absent, bind: {create_host_path: true}}]", "! stat -c %F @FOLDER/absent", "directory"),
         new("volumes[].bind.propagation", "main", "volumes: [{type: bind, source: ./made, target: /private, bind: {propagation: private}}]", "{{range .Mounts}}{{if eq .Destination \"/private\"}}{{.Propagation}}{{end}}{{end}}", "private"),
