@@ -118,7 +118,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     {
         string Version(string version) => Compose(
             version,
-            $"deploy: {{replicas: 3, rollback_config: {{{rule}}}}}",
+            $"deploy: {{replicas: 3, update_config: {{order: start-first}}, rollback_config: {{order: start-first, {rule}}}}}",
             "volumes: [data:/data]",
             """command: [sh, -c, "if test $$VERSION = v1; then test ! -e /data/newer || exit 1; else touch /data/newer; fi; exec sleep infinity"]""") + "\nvolumes: {data: {}}";
         (await _project.DeployAsync(Version("v1"))).Expect(0);
