@@ -48,8 +48,7 @@ internal static class ReconcileRound
         DependentServiceRestarter.Apply(context, services);
         PortAndSubnetAllocator.ChoosePorts(tx, services);
         ServiceVirtualAddressAllocator.Assign(tx, services);
-        foreach (var id in services.TakeWhile(_ => !tx.IsFull))
-            ServiceReconciler.Apply(context, id);
+        ReconcileServices(context, services);
         FollowReleases(context, look, services);
 
         // Before placement, so that existing data attracts its tasks; and after it, to record where new data is.
@@ -68,6 +67,15 @@ internal static class ReconcileRound
         if (look.IsEverything && !tx.IsFull)
             Rebalancer.PutWhenCalm(tx, now);
         return context.Schedule;
+    }
+
+    // Jobs first: the services that wait for one must learn of its failure before their deployment does.
+    private static void ReconcileServices(ReconcileContext context, SortedSet<ServiceId> services)
+    {
+        var state = context.Tx.State;
+        var ordered = services.OrderByDescending(id => state.Find(id) is { FileSpec.Mode.IsJob: true });
+        foreach (var id in ordered.TakeWhile(_ => !context.Tx.IsFull))
+            ServiceReconciler.Apply(context, id);
     }
 
     // After the services and before the deployments: a deployment must not end between the rollback of one service and
