@@ -31,7 +31,7 @@ internal static class ServiceExplainer
         {
             var task = TaskExplainer.Of(state, worst, now);
             var summary = $"{inService} of {live.Count} tasks are ready. {worst.Name}: {task.Summary}";
-            var logsOf = worst is { State: >= TaskState.Starting, IsCrashLooping: false } ? worst : TaskExplanationDetailCollector.Predecessor(state, worst);
+            var logsOf = FindTaskWithLogs(state, worst);
             return (task with { Subject = service.FullName, State = worst.IsCrashLooping ? ServiceTask.CrashLoop : "degraded", Summary = summary }, logsOf);
         }
 
@@ -49,6 +49,12 @@ internal static class ServiceExplainer
             ? (Plain(job, word, $"Run {run.Number} {word}. {run.Reason}") with { Fix = $"Run it again: gantry job run {job.FullName}" }, tasks.LastOrDefault(t => t.Run == run.Number))
             : (Plain(job, word, run.Reason is null ? $"Run {run.Number} {word}." : $"Run {run.Number} is {word}: {run.Reason}."), null);
     }
+
+    // The output of a task that was replaced in order says nothing about why its successor waits.
+    private static ServiceTask? FindTaskWithLogs(Snapshot state, ServiceTask task) =>
+        task is { State: >= TaskState.Starting, IsCrashLooping: false } ? task
+        : TaskExplanationDetailCollector.Predecessor(state, task) is { } previous && (previous.HasFailed || !previous.IsStopRequested) ? previous
+        : null;
 
     private static string TasksAre(int count) => count == 1 ? "1 task is" : $"{count} tasks are";
 
