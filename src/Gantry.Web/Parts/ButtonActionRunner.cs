@@ -41,8 +41,11 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     }
 
     /// <summary>Deploys an earlier revision of a stack.</summary>
-    public Task RollBackAsync(string stack, int revision) => RunAsync(
-        $"Rolling {stack} back to revision {revision}.", $"gantry stack rollback {stack} {revision}", () => api.SendAsync(HttpMethod.Post, $"v1/stacks/{stack}/rollback?revision={revision}"));
+    /// <param name="runsJobs">Also runs its <c>pre_deploy</c> commands and other one-time jobs.</param>
+    public Task RollBackAsync(string stack, int revision, bool runsJobs = false) => RunAsync(
+        $"Rolling {stack} back to revision {revision}.",
+        $"gantry stack rollback {stack} {revision}{(runsJobs ? " --run-jobs" : "")}",
+        () => api.SendAsync(HttpMethod.Post, $"v1/stacks/{stack}/rollback?revision={revision}{(runsJobs ? "&runJobs=true" : "")}"));
 
     /// <summary>Says why something that the user asked for does not happen.</summary>
     public void Refuse(string reason) => Say(reason, command: null, Severity.Error);

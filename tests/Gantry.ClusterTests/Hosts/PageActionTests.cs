@@ -271,6 +271,10 @@ public sealed class PageActionTests
         await Button("Roll back to revision 3").ClickAsync();
         await _browser.OpenAsync("stacks/shop?tab=history");
         await Revision(5).GetByText("current").WaitForAsync();
+        await Page.RunAndWaitForRequestAsync(
+            () => Revision(3).GetByRole(AriaRole.Button, new() { Name = "Roll back and run its jobs" }).ClickAsync(),
+            request => request.Url.EndsWith("runJobs=true", StringComparison.Ordinal));
+        await Revision(6).GetByText("current").WaitForAsync();
         await _browser.OpenAsync("deploy");
         await Page.GetByLabel("Name of the stack").FillAsync("new");
         foreach (var (template, service) in new[] { ("Web server", "web"), ("App with database", "db"), ("Job by schedule", "cleanup"), ("Website with HTTPS", "site") })
