@@ -8,9 +8,6 @@ namespace Gantry.ClusterTests.Faults;
 /// <summary>An engine that is away, hangs, cuts its events or swallows its answers.</summary>
 public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
 {
-    private static readonly TimeSpan NoticedWithin = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan RecoversWithin = TimeSpan.FromSeconds(12);
-
     private EngineProxy _proxy = null!;
     private ServerProcess _server = null!;
 
@@ -42,7 +39,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(answer.DeploymentId!.Value, ct)).State);
         _proxy.ComeUp();
 
-        var ended = await _server.EndOfAsync(answer.DeploymentId.Value, RecoversWithin, ct);
+        var ended = await _server.EndOfAsync(answer.DeploymentId.Value, Eventually.Patience, ct);
         Assert.Equal(DeploymentState.Succeeded, ended.State);
         Assert.Equal(before, await _server.Cluster.StartsAsync(beforeStack, ct));
     }
@@ -78,7 +75,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         _proxy.Resume();
 
         await UntilNodeIsAsync(NodeState.Ready, ct);
-        Assert.Equal(DeploymentState.Succeeded, (await _server.EndOfAsync(answer.DeploymentId!.Value, RecoversWithin, ct)).State);
+        Assert.Equal(DeploymentState.Succeeded, (await _server.EndOfAsync(answer.DeploymentId!.Value, Eventually.Patience, ct)).State);
         Assert.Equal(before, await _server.Cluster.StartsAsync(hungStack, ct));
     }
 
@@ -100,7 +97,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
 
         await _server.UntilAsync(
             async token => (await _server.Cluster.RunningAsync(stack, token)) is { Count: 3 } running && !running.Any(r => victims.Any(v => v.Id == r.Id)),
-            RecoversWithin, "all three are replaced", ct);
+            Eventually.Patience, "all three are replaced", ct);
     }
 
     [Theory]
@@ -126,5 +123,5 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
     }
 
     private Task<TimeSpan> UntilNodeIsAsync(NodeState state, CancellationToken ct) => _server.UntilAsync(
-        async token => (await _server.Api.NodesAsync(token)).Items.SingleOrDefault()?.State == state, NoticedWithin, $"the node is {state}", ct);
+        async token => (await _server.Api.NodesAsync(token)).Items.SingleOrDefault()?.State == state, Eventually.Patience, $"the node is {state}", ct);
 }

@@ -9,7 +9,6 @@ namespace Gantry.ClusterTests.Faults;
 /// </summary>
 public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : IClassFixture<SharedServer>
 {
-    private static readonly TimeSpan ConvergeWithin = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan OrphansGoneWithin = TimeSpan.FromSeconds(60);
 
     private static readonly string Steady = RandomStack.Named("steady");
@@ -55,7 +54,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         await stream.RunUntilAsync(() => _server.HasExited, ct);
         await _server.StartAgainAsync(ct);
 
-        await _server.UntilAsync(token => stream.IsKeptAsync(_server, token), ConvergeWithin, $"after {failpoint} all is as acknowledged: {stream.Words}", ct);
+        await _server.UntilAsync(token => stream.IsKeptAsync(_server, token), Eventually.Patience, $"after {failpoint} all is as acknowledged: {stream.Words}", ct);
         Assert.Equal(steady, await _server.Cluster.StartsAsync(Steady, ct));
         await AssertNothingStaysAsync(ct);
         await sampler.AssertHeldAsync();

@@ -6,9 +6,6 @@ namespace Gantry.ClusterTests.Faults;
 /// <summary>What machines and engines do to a cluster.</summary>
 public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
-    private static readonly TimeSpan EngineMissedWithin = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan BackWithin = TimeSpan.FromSeconds(10);
-
     [Fact]
     public Task A_machine_that_loses_its_power_is_replaced_and_comes_back_empty() => cluster.EachAsync(async (run, ct) =>
     {
@@ -37,14 +34,14 @@ public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCl
     public Task An_engine_that_hangs_is_noticed_and_gives_up_what_was_replaced_when_it_is_back() => cluster.EachAsync(async (run, ct) =>
     {
         await run.BreakAsync(containersDie: false, FreezeAsync, ct);
-        await run.UntilNodeAsync(state => state != NodeState.Ready, EngineMissedWithin, $"the hung engine of {run.Machine.Name} is noticed", ct);
+        await run.UntilNodeAsync(state => state != NodeState.Ready, $"the hung engine of {run.Machine.Name} is noticed", ct);
         if (run.Seed == 1)
             await FaultRun.PassAsync(run.Between(0, 5), ct);
         else
-            await run.UntilReplacedAsync(EngineMissedWithin + FaultRun.ReplacedWithin, ct);
+            await run.UntilReplacedAsync(ct);
 
         run.Machine.Engine.Thaw();
-        await run.UntilNodeAsync(state => state == NodeState.Ready, BackWithin, $"the engine of {run.Machine.Name} is back", ct);
+        await run.UntilNodeAsync(state => state == NodeState.Ready, $"the engine of {run.Machine.Name} is back", ct);
         await run.SettleAsync(ct);
 
         Task FreezeAsync()

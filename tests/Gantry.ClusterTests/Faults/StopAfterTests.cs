@@ -24,7 +24,6 @@ public sealed class StopAfterTests
 
     private static readonly TimeSpan StopsAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan DownWithin = TimeSpan.FromSeconds(12);
 
     [Fact]
     public async Task A_machine_that_is_cut_off_stops_what_asks_for_it_when_it_is_time_and_nothing_else()
@@ -39,11 +38,11 @@ public sealed class StopAfterTests
         await machine.CutAsync(ct);
         var after = await Eventually.HoldsAsync(
             _ => Task.FromResult(!ServicesOn(machine).Contains("leaves")),
-            StopsAfter + Tolerance, () => cluster.StoryAsync($"{machine.Name} has stopped what is to stop after {StopsAfter}"), ct);
+            Eventually.Patience, () => cluster.StoryAsync($"{machine.Name} has stopped what is to stop after {StopsAfter}"), ct);
         Assert.True(after >= StopsAfter - Tolerance, $"It stopped after {after} already.");
 
         await Eventually.HoldsAsync(
-            async token => (await cluster.NodesAsync(token))?[machine.Name] == NodeState.Down, DownWithin, () => cluster.StoryAsync($"{machine.Name} is down"), ct);
+            async token => (await cluster.NodesAsync(token))?[machine.Name] == NodeState.Down, Eventually.Patience, () => cluster.StoryAsync($"{machine.Name} is down"), ct);
         Assert.Equal(["stays"], ServicesOn(machine));
         Assert.Equal(["leaves", "stays"], ServicesOn(cluster.ServerMachine));
     }

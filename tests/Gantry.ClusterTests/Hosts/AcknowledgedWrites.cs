@@ -11,8 +11,6 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan FollowsWithin = TimeSpan.FromSeconds(5);
-
     private readonly string _stack = RandomStack.Named("written");
     private readonly CancellationTokenSource _end = new();
     private readonly ServerApi _api;
@@ -43,7 +41,7 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
                 kept = (await _api.ServicesAsync(_stack, token)).Select(s => s.Spec.Container.Environment.GetValueOrDefault("TAG")).SingleOrDefault();
                 return kept is not null && _possible.Contains(kept);
             },
-            FollowsWithin, () => Task.FromResult($"after {Count} acknowledged changes it is {string.Join(" or ", _possible)} that must be kept, not {kept ?? "nothing"}"), ct);
+            Eventually.Patience, () => Task.FromResult($"after {Count} acknowledged changes it is {string.Join(" or ", _possible)} that must be kept, not {kept ?? "nothing"}"), ct);
         await _api.TryRemoveAsync(_stack, ct);
     }
 

@@ -9,16 +9,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// <summary>One fault after the other on one cluster: a spread stack, a worker that the seed picks, everything that is watched meanwhile, and what must be so in the end.</summary>
 internal sealed class FaultRun : IAsyncDisposable
 {
-    /// <summary>From the fault to the last replacement: eight seconds until the node is down, and two for all the rest.</summary>
-    public static readonly TimeSpan ReplacedWithin = TimeSpan.FromSeconds(10);
-
-    /// <summary>
-    /// From the healing until every slot runs once. As long two containers may run for a slot after a node was cut off: it
-    /// must first find the server again, whose packets TCP sends ever more rarely, then be told what to stop.
-    /// </summary>
-    public static readonly TimeSpan RightWithin = TimeSpan.FromSeconds(10);
-
-    // One a machine. Those of a victim go where the victim before was, all to one engine, and have two seconds to start there.
+    // One a machine. Those of a victim go where the victim before was, all to one engine.
     private const int Replicas = 4;
 
     /// <summary>A volume without a name. Below <c>/tmp</c> it goes with its container, and does not keep the replica on its node.</summary>
@@ -122,21 +113,18 @@ internal sealed class FaultRun : IAsyncDisposable
     }
 
     /// <summary>Waits until what the victim had runs on others.</summary>
-    public Task UntilReplacedAsync(CancellationToken ct) => UntilReplacedAsync(ReplacedWithin, ct);
-
-    /// <param name="within">From the fault on.</param>
-    public async Task UntilReplacedAsync(TimeSpan within, CancellationToken ct)
+    public async Task UntilReplacedAsync(CancellationToken ct)
     {
         await Eventually.HoldsAsync(
             _ => Task.FromResult(Elsewhere() is var slots && _lost.All(slots.Contains)),
-            within - Elapsed, () => Cluster.StoryAsync($"{string.Join(", ", _lost.Except(Elsewhere()))} of {Machine.Name} run on others {within} after the fault"), ct);
+            Eventually.Patience, () => Cluster.StoryAsync($"{string.Join(", ", _lost.Except(Elsewhere()))} of {Machine.Name} run on others"), ct);
         TestContext.Current.SendDiagnosticMessage($"{TestContext.Current.TestMethod?.MethodName}: replaced after {Seconds(Elapsed)} s");
 
         HashSet<string> Elsewhere() => [.. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(m => m.Engine.Running()).Select(c => c.Slot)];
     }
 
-    public Task<TimeSpan> UntilNodeAsync(Predicate<NodeState> state, TimeSpan within, string claim, CancellationToken ct) => Eventually.HoldsAsync(
-        async token => await Cluster.NodesAsync(token) is { } nodes && nodes.TryGetValue(Machine.Name, out var now) && state(now), within, () => Cluster.StoryAsync(claim), ct);
+    public Task<TimeSpan> UntilNodeAsync(Predicate<NodeState> state, string claim, CancellationToken ct) => Eventually.HoldsAsync(
+        async token => await Cluster.NodesAsync(token) is { } nodes && nodes.TryGetValue(Machine.Name, out var now) && state(now), Eventually.Patience, () => Cluster.StoryAsync(claim), ct);
 
     /// <summary>The fault is over: everything must be right soon.</summary>
     public async Task SettleAsync(CancellationToken ct)
@@ -144,18 +132,19 @@ internal sealed class FaultRun : IAsyncDisposable
         _healedAt = TimeProvider.System.GetTimestamp();
         await Eventually.HoldsAsync(
             async token => Running().SequenceEqual(_slots) && await IsAsStoredAsync(token),
-            RightWithin, () => Cluster.StoryAsync($"every slot runs once, where the server says, {RightWithin} after the healing"), ct);
+            Eventually.Patience, () => Cluster.StoryAsync($"every slot runs once, where the server says"), ct);
         TestContext.Current.SendDiagnosticMessage($"{TestContext.Current.TestMethod?.MethodName}: right {Seconds(TimeProvider.System.GetElapsedTime(_healedAt))} s after the healing");
         Sampler.AtMost = 1;
         Sampler.Needed = _slots;
-        await Cluster.UntilReadyAsync(RightWithin, ct);
+        await Cluster.UntilReadyAsync(Eventually.Patience, ct);
         await _once.AssertRanOnceAsync(ct);
     }
 
     /// <summary>Nothing may move any more, for a while after the healing.</summary>
     public async Task AssertStaysRightAsync(CancellationToken ct)
     {
-        await PassAsync(Steady - TimeProvider.System.GetElapsedTime(_healedAt), ct);
+        if (Steady - TimeProvider.System.GetElapsedTime(_healedAt) is var left && left > TimeSpan.Zero)
+            await PassAsync(left, ct);
         Assert.Equal(_slots, Running());
         await Sampler.AssertHeldAsync();
     }

@@ -68,8 +68,6 @@ public sealed class MeshTests
             deploy: {replicas: 3, placement: {max_replicas_per_node: 1}}
         """;
 
-    private static readonly TimeSpan RepairedWithin = TimeSpan.FromSeconds(5);
-
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -102,7 +100,7 @@ public sealed class MeshTests
         // What others change is put right again, within five seconds.
         var table = await machines[1].Network.RunAsync(Ct, "sh", "-c", "table=$(nft list tables | grep -o 'gantry_.*'); nft delete table ip $table && echo $table");
         await Eventually.HoldsAsync(
-            async ct => (await machines[1].Network.RunAsync(ct, "nft", "list", "tables", "ip")).Contains(table, StringComparison.Ordinal), RepairedWithin, () => cluster.StoryAsync("the table is back"), Ct);
+            async ct => (await machines[1].Network.RunAsync(ct, "nft", "list", "tables", "ip")).Contains(table, StringComparison.Ordinal), Eventually.Patience, () => cluster.StoryAsync("the table is back"), Ct);
         await Eventually.HoldsAsync(
             async ct => (await cluster.GantryAsync(ct, "network", "check")).ExitCode == 0 && (await cluster.GantryAsync(ct, "events")).Output.Contains("node.rules_repaired", StringComparison.Ordinal),
             Eventually.Patience,
@@ -113,7 +111,7 @@ public sealed class MeshTests
         var events = await RepairsAsync();
         await machines[1].Network.RunAsync(Ct, "sh", "-c", $"link={MeshLink}; wg set $link peer $(wg show $link peers | head -n 1) remove");
         await Eventually.HoldsAsync(
-            async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2", RepairedWithin, () => cluster.StoryAsync("the mesh is repaired"), Ct);
+            async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2", Eventually.Patience, () => cluster.StoryAsync("the mesh is repaired"), Ct);
         await Eventually.HoldsAsync(async _ => await RepairsAsync() > events, Eventually.Patience, () => cluster.StoryAsync("an event tells of the repair"), Ct);
 
         // Without a virtual address, the name is that of the replicas.

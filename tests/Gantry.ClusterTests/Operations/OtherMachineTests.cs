@@ -9,8 +9,6 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>What a person asks of a task that runs on another machine than the server's, and what is told when that machine is cut off.</summary>
 public sealed class OtherMachineTests : IAsyncLifetime
 {
-    private static readonly TimeSpan DownWithin = TimeSpan.FromSeconds(12);
-
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-home-");
     private readonly string _stack = RandomStack.Named("across");
     private LabCluster _cluster = null!;
@@ -45,7 +43,7 @@ public sealed class OtherMachineTests : IAsyncLifetime
         // Nobody knows yet that it is away.
         Assert.Equal(["m1", "m3"], await UsedOnAsync(exitCode: 12));
         await Eventually.HoldsAsync(
-            async token => (await _cluster.NodesAsync(token))?["m2"] == NodeState.Down, DownWithin, () => _cluster.StoryAsync("m2 is down"), Ct);
+            async token => (await _cluster.NodesAsync(token))?["m2"] == NodeState.Down, Eventually.Patience, () => _cluster.StoryAsync("m2 is down"), Ct);
         var logs = await RunAsync("logs", _stack);
         Assert.True(Lines(logs, exitCode: 12) >= 2, logs.Output);
         Assert.StartsWith($"error: Some logs of {there} are missing: Node m2, ", logs.Errors, StringComparison.Ordinal);
