@@ -42,7 +42,7 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
 
     private static bool HasUpgradedItsData(Transaction tx, Service service) =>
         service.Rollout!.StepsDone >= service.Release.Steps.Count
-        && WritableStorage.FindUpgraded(tx.LastWorking(service)?.Container, service.Container) is not null
+        && WritableStorage.FindUpgraded(tx.LastWorking(service)?.Container, service) is not null
         && tx.State.TasksOf(service.Id).All(t => !t.IsLive || t.Revision == service.Revision);
 
     private static void Change(Transaction tx, Service service, RolloutAction action, Actor actor, DateTimeOffset now)

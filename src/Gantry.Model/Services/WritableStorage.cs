@@ -9,8 +9,11 @@ public static class WritableStorage
         .Select(m => m.Source).OfType<string>();
 
     /// <returns>Storage whose data the new image may have converted; null if going back is no downgrade of any.</returns>
-    public static string? FindUpgraded(ContainerSpec? previous, ContainerSpec current) =>
-        (previous?.Image, previous?.ImageDigest, previous?.BuiltImage) == (current.Image, current.ImageDigest, current.BuiltImage)
-            ? null
-            : GetAll(current).FirstOrDefault();
+    public static string? FindUpgraded(ContainerSpec? previous, Service service)
+    {
+        var current = service.Container;
+        if ((previous?.Image, previous?.ImageDigest, previous?.BuiltImage) == (current.Image, current.ImageDigest, current.BuiltImage))
+            return null;
+        return GetAll(current).Concat(service.GetAnonymousPaths(current).Select(path => $"the volume at {path}")).FirstOrDefault();
+    }
 }

@@ -11,11 +11,13 @@ namespace Gantry.Manager.Reconcile.Releases;
 internal static class KeptChangeFinder
 {
     /// <returns>By service: why a rollback of the stack must not undo its change, for people.</returns>
-    public static Dictionary<string, string> FindUnsafeToUndo(Snapshot state, string stack, StackRelease release)
+    public static Dictionary<string, string> FindUnsafeToUndo(
+        Snapshot state, string stack, StackRelease release, ReleaseFailure failure)
     {
         var awaited = OneTimeJobs.FindAwaited(state.ServicesOf(stack).Select(s => s.FileSpec));
         var kept = new Dictionary<string, string>();
-        foreach (var service in state.ServicesOf(stack).Where(s => !s.Spec.Mode.IsJob && !awaited.Contains(s.Name)))
+        var others = state.ServicesOf(stack).Where(s => s.Name != failure.Service);
+        foreach (var service in others.Where(s => !s.Spec.Mode.IsJob && !awaited.Contains(s.Name)))
         {
             if (release.Services.GetValueOrDefault(service.Name) is { IsRemoved: false } change
                 && FindReasonToKeep(state, service, change, release.StartedAt) is { } reason)
@@ -55,7 +57,7 @@ internal static class KeptChangeFinder
     {
         if (service.Rollback is not null || !HasStarted(state, service, since))
             return null;
-        if (WritableStorage.FindUpgraded(change.Previous?.Container, service.Container) is { } storage)
+        if (WritableStorage.FindUpgraded(change.Previous?.Container, service) is { } storage)
             return $"its new image has started on {storage}, and an older one may not be able to read the data";
         return change.WasBroken ? "its previous version did not work" : null;
     }

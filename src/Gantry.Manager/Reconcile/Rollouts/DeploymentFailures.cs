@@ -20,6 +20,11 @@ internal sealed record DeploymentFailures(int Count, bool HasExcused, DateTimeOf
         return new DeploymentFailures(count, failed[true].Any(), deployment.CreatedAt);
     }
 
+    /// <summary>Whether tasks have failed so often that the service fails its deployment.</summary>
+    /// <param name="current">The tasks of the service's current revision.</param>
+    public bool ExceedsLimit(List<ServiceTask> current) =>
+        Count >= StartupFailureJudge.FailuresAllowed || current.Exists(IsCrashLoop);
+
     /// <summary>Whether the task's slot is in a crash loop that has gone on during the deployment, without an excuse.</summary>
     public bool IsCrashLoop(ServiceTask task) =>
         task is { IsLive: true, IsCrashLooping: true } && task.CreatedAt >= Since && !HasExcused;

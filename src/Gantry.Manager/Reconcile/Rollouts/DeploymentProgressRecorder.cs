@@ -155,7 +155,7 @@ internal static class DeploymentProgressRecorder
         ReconcileContext context, Service service, List<ServiceTask> current, IReadOnlySet<TaskId> misplaced, ServiceDeploymentProgress progress, DeploymentFailures failures) =>
         Stranded(context, service, current.Where(t => misplaced.Contains(t.Id))) is { } stranded
             ? progress with { State = DeploymentState.Failed, Blocked = stranded }
-            : Unfinished(context, service, current, progress, failures);
+            : GetUnfinishedProgress(context, service, current, progress, failures);
 
     // The old tasks of a blue-green release stay for a while after the switch, which is what the deployment is about.
     private static bool IsLeaving(Service service, ServiceTask task) =>
@@ -168,11 +168,11 @@ internal static class DeploymentProgressRecorder
         .Select(pair => $"{pair.Task.Name} is still running on node {context.Tx.State.Find(pair.Task.NodeId!.Value)?.Name}, which its placement rules no longer allow, and cannot be moved: {pair.Next!.Observed.Reason}")
         .FirstOrDefault();
 
-    private static ServiceDeploymentProgress Unfinished(
+    private static ServiceDeploymentProgress GetUnfinishedProgress(
         ReconcileContext context, Service service, List<ServiceTask> current, ServiceDeploymentProgress progress, DeploymentFailures failures)
     {
         var lastFailure = current.Where(t => t.HasFailed).MaxBy(t => t.CreatedAt);
-        if (failures.Count >= StartupFailureJudge.FailuresAllowed || current.Exists(failures.IsCrashLoop))
+        if (failures.ExceedsLimit(current))
             return progress with { State = DeploymentState.Failed, Blocked = lastFailure is null ? null : context.FailureOf(lastFailure) };
         return RestartDecision.GivenUp(context.Tx.State, service, context.Now) is { } final
             ? progress with { State = DeploymentState.Failed, Blocked = context.FailureOf(final) }

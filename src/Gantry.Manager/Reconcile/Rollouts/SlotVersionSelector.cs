@@ -74,7 +74,7 @@ internal sealed class SlotVersionSelector
 
     // After scaling down, a canary may be in a slot beyond the step. It goes back, unless that downgrades its data.
     private SlotVersion SelectBeyondCanaries(SlotTasks slot) =>
-        HasTurned(slot) && WritableStorage.FindUpgraded(Previous.Container, _service.Container) is not null
+        HasTurned(slot) && WritableStorage.FindUpgraded(Previous.Container, _service) is not null
             ? SlotVersion.Current
             : slot.Current(_service.Revision) is null ? SlotVersion.Previous : SlotVersion.Returning;
 

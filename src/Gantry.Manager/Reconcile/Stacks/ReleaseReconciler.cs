@@ -1,14 +1,16 @@
 using Gantry.Manager.Reconcile.Restarts;
+using Gantry.Manager.Reconcile.Rollouts;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Reconcile.Stacks;
 
 /// <summary>
-/// Follows the release of a stack: rolls the stack back when one of its services was rolled back or a migration has
-/// failed, and deletes the record when every service has proved itself. Idempotent.
+/// Follows the release of a stack: rolls the stack back when one of its services was rolled back, or a migration or an
+/// added service has failed. Deletes the record when every service has proved itself. Idempotent.
 /// </summary>
 internal static class ReleaseReconciler
 {
@@ -49,10 +51,30 @@ internal static class ReleaseReconciler
         var migrations = services.Where(s => !s.IsStopped && (awaited.Contains(s.Name) || PreDeployJob.Matches(s.FileSpec)))
             .Select(s => (Service: s, Reason: FindJobFailure(context, s)));
         var rolledBack = services.Select(s => (Service: s, Reason: s.Rollback is { IsRequested: false } own ? own.Reason : null));
-        return migrations.Concat(rolledBack)
+        return migrations.Concat(rolledBack).Concat(FindAddedFailures(context, stack, release, services))
             .Where(failed => failed.Reason is not null && !WasChangedByHand(state, failed.Service, release))
             .Select(failed => new ReleaseFailure(failed.Service.Name, failed.Reason!))
             .FirstOrDefault();
+    }
+
+    // If the release changes nothing else, the added service stays, so that its logs can be read.
+    private static IEnumerable<(Service Service, string? Reason)> FindAddedFailures(
+        ReconcileContext context, Stack stack, StackRelease release, List<Service> services) =>
+        from deployment in context.Tx.State.DeploymentsOf(stack.Name)
+        where deployment is { Service: null, State: DeploymentState.Running } && deployment.ToRevision == release.Revision
+        where release.Services.Values.Any(change => change.Previous is not null)
+        from service in services
+        where release.Services.GetValueOrDefault(service.Name) is { Previous: null }
+        where service is { FailureAction: UpdateFailureAction.Rollback, Spec.Mode.IsJob: false }
+        select (service, FindStartFailure(context, service, deployment));
+
+    private static string? FindStartFailure(ReconcileContext context, Service service, Deployment deployment)
+    {
+        var tasks = SlotTasks.CurrentTasks(context.Tx.State, service).ToList();
+        var failed = DeploymentFailures.Find(context, service, deployment, tasks).ExceedsLimit(tasks)
+            ? tasks.Where(task => task.HasFailed).MaxBy(task => task.CreatedAt)
+            : RestartDecision.GivenUp(context.Tx.State, service, context.Now);
+        return failed is null ? null : context.FailureOf(failed);
     }
 
     private static string? FindJobFailure(ReconcileContext context, Service job)
