@@ -203,12 +203,11 @@ internal static class MountMapper
         var mount = new Mount(MountType.Volume, null, target, draft.ReadOnly) { NoCopy = draft.NoCopy, Propagation = draft.Propagation, SeLinux = draft.SeLinux, Subpath = draft.Subpath };
         if (draft.Source is not { } key)
         {
-            // Compose moves the data of such volumes to the next container; many files rely on it.
             item.Log.Note(
                 item.Position,
                 "anonymous_volume",
-                $"{item.Path} is an anonymous volume: every new task starts with an empty volume, even after a crash, and the data of the previous task is deleted.",
-                $"To keep the data, use `NAME:{target}` and declare the volume at the top level.");
+                $"{item.Path} is an anonymous volume: each replica gets its own, and stays on the node that has it. For jobs and in temporary folders, every task starts with an empty one.",
+                $"To name the volume, use `NAME:{target}` and declare it at the top level. If the data is not needed, use a tmpfs.");
             return draft.Labels is { } labels ? mount with { Labels = LabelMapper.Read(labels) } : mount;
         }
 

@@ -49,25 +49,18 @@ internal static class VolumeLocator
     public static IReadOnlyList<Node> ToRemove(Snapshot state, string volume, string? asked) =>
         asked is not null ? [ToRead(state, volume, asked)] : [.. Holders(state, volume).Select(n => Connected(n, volume))];
 
-    /// <returns>Which services use the volume on the node, and how to stop them; null if none does.</returns>
-    public static string? InUse(Snapshot state, string volume, Node node)
+    /// <param name="isForced">The tasks of a local volume may be stopped for the restore.</param>
+    /// <returns>Which services use the data that a restore would replace, and how to stop them; null if none does.</returns>
+    public static string? FindRestoreObstacle(Snapshot state, string volume, Node node, bool isForced)
     {
-        var services = state.Services
-            .Where(s => state.TasksOf(s.Id).Any(t => t.NodeId == node.Id && t is { HasEnded: false, State: >= Model.Tasks.TaskState.Ready }
-                && s.GetVolumes(s.Spec.Container).Any(name => VolumeNameTemplate.Expand(name, t.Slot, t.NodeId) == volume)))
-            .OrderBy(s => s.FullName, StringComparer.Ordinal)
-            .ToList();
-        if (services.Count == 0)
+        var isShared = state.FindVolume(volume) is { } known && !state.IsLocal(known);
+        var services = FindUsers(state, volume, isShared ? null : node);
+        if (services.Count == 0 || (isForced && !isShared))
             return null;
-        var scaled = services.Where(s => !s.Spec.Mode.IsGlobal).Select(s => $"{s.FullName}=0").ToList();
-        var stacks = services.Where(s => s.Spec.Mode.IsGlobal).Select(s => s.Stack).Distinct().ToList();
-        List<string> commands = [];
-        if (scaled.Count > 0)
-            commands.Add($"'gantry service scale {string.Join(' ', scaled)}'");
-        if (stacks.Count > 0)
-            commands.Add($"'gantry stack stop {string.Join(' ', stacks)}'");
-        return $"Volume {volume} is used by {(services.Count == 1 ? "service" : "services")} {string.Join(", ", services.Select(s => s.FullName))} on node {node.Name}. "
-            + $"Stop {(services.Count == 1 ? "it" : "them")} first with {string.Join(" and ", commands)}, or use --force.";
+        var (noun, pronoun) = services.Count == 1 ? ("service", "it") : ("services", "them");
+        var force = isShared ? "" : $", or use --force to stop {pronoun} during the restore";
+        return $"Volume {volume} is used by {noun} {string.Join(", ", services.Select(s => s.FullName))}. "
+            + $"Stop {pronoun} first with {FormatStopCommands(services)}{force}.";
     }
 
     /// <summary>Returns how a node creates the volume for a restore, and whether the restored copy is the current one.</summary>
@@ -77,6 +70,29 @@ internal static class VolumeLocator
             return new VolumeSpec(name);
         var isElsewhere = volume.Homes.Count > 0 && volume.FindHome(node.Id) is null && !state.FindUses(name).Exists(use => use.IsPerNode);
         return (isElsewhere ? volume.MarkStale(node.Id) : volume).GetSpecFor(node.Id);
+    }
+
+    /// <param name="node">Null: on any node.</param>
+    private static List<Service> FindUsers(Snapshot state, string volume, Node? node) =>
+    [
+        .. from service in state.Services
+           where state.TasksOf(service.Id).Any(task => (node is null || task.NodeId == node.Id)
+               && task is { HasEnded: false, State: >= Model.Tasks.TaskState.Ready }
+               && service.GetVolumes(service.Spec.Container).Any(name => VolumeNameTemplate.Expand(name, task.Slot, task.NodeId) == volume))
+           orderby service.FullName
+           select service,
+    ];
+
+    private static string FormatStopCommands(List<Service> services)
+    {
+        var scaled = services.Where(s => !s.Spec.Mode.IsGlobal).Select(s => $"{s.FullName}=0").ToList();
+        var stacks = services.Where(s => s.Spec.Mode.IsGlobal).Select(s => s.Stack).Distinct().ToList();
+        List<string> commands = [];
+        if (scaled.Count > 0)
+            commands.Add($"'gantry service scale {string.Join(' ', scaled)}'");
+        if (stacks.Count > 0)
+            commands.Add($"'gantry stack stop {string.Join(' ', stacks)}'");
+        return string.Join(" and ", commands);
     }
 
     private static Node Only(Snapshot state, string volume, IReadOnlyList<Node> holders)

@@ -62,6 +62,8 @@ internal sealed class DeployStackOperation(
     private async ValueTask<StackChangeReport> CommitAsync(PreparedStackDeployment prepared, List<string> warnings, Actor actor, bool dryRun, CancellationToken ct)
     {
         var choices = await volumes.FindChoicesAsync(prepared.Stack, ct);
+        if (!prepared.AllowsEmptyVolumes)
+            choices.AddRange(await volumes.FindAbandonedDataAsync(prepared.Stack, prepared.Prune, ct));
         if (choices.Count > 0 && !dryRun)
             return Refusal(StackChangeOutcome.Rejected.Because(choices), dryRun);
         var report = await run.RunAsync(context => Apply(context, prepared), actor, dryRun, ct);
@@ -91,7 +93,13 @@ internal sealed class DeployStackOperation(
 
         // Also for an unchanged deploy: existing objects keep differing from the file until a user removes them. Never
         // a refusal: that would break a pipeline because of an old difference.
-        IReadOnlyList<string> warnings = [.. leftOut, .. NetworkAndVolumeDriftDetector.Warnings(tx.State, spec), .. StorageSharing.FindWarnings(spec)];
+        IReadOnlyList<string> warnings =
+        [
+            .. leftOut,
+            .. NetworkAndVolumeDriftDetector.Warnings(tx.State, spec),
+            .. StorageSharing.FindWarnings(spec),
+            .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
+        ];
         logins.Keep(context, request.Logins);
         var next = StackHostPrivilegeDetector.WithPlain(tx.State, stack ?? new Stack(spec.Name, 0, 0, context.Now, context.Now, context.Actor.Name), spec, request.Access);
 
@@ -197,6 +205,7 @@ internal sealed class DeployStackOperation(
         {
             ResolveImage = request.ResolveImage,
             IsStrict = request.Strict,
+            AllowsEmptyVolumes = request.AllowEmptyVolumes,
             Access = caller.Access,
             BuiltImages = request.Bundle.BuiltImages,
             LocalImages = request.Bundle.LocalImages,
@@ -314,6 +323,9 @@ internal sealed record PreparedStackDeployment(
 
     /// <summary>Refuse the deploy if there are warnings about features that engines here ignore.</summary>
     public bool IsStrict { get; init; }
+
+    /// <inheritdoc cref="DeployRequest.AllowEmptyVolumes"/>
+    public bool AllowsEmptyVolumes { get; init; }
 
     /// <summary>What its deployer may do in the stack; unless set, nothing that needs a role.</summary>
     public AccessLevel Access { get; init; }

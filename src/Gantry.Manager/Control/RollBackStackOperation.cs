@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Manager.Volumes;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -49,8 +50,21 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor run, Stack
         var deployment = context.Begin(DeploymentTrigger.Rollback, name, null, stack.Revision, to) with { Message = $"Rollback to revision {number}" };
         context.Tx.Put(deployment);
         context.RecordEvent(EventType.StackDeployed, $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}.", name);
-        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id) { Warnings = runsJobs ? [] : [.. DescribeSkippedJobs(state, earlier)] };
+        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id)
+        {
+            Warnings = [.. runsJobs ? [] : DescribeSkippedJobs(state, earlier), .. DescribeDataRisks(state, spec)],
+        };
     }
+
+    private static IEnumerable<string> DescribeDataRisks(Snapshot state, StackSpec target) => (
+        from spec in target.Services
+        let service = state.FindService(target.Name, spec.Name)
+        where service is { IsRemoved: false, Spec.Mode.IsJob: false }
+        let storage = WritableStorage.FindUpgraded(spec.Container, service)
+        where storage is not null
+        select $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
+            + $"newer image wrote to {storage}.")
+        .Concat(VolumeSwitchFinder.Find(state, target, prune: true).Select(change => change.Describe()));
 
     private static IEnumerable<string> DescribeSkippedJobs(Snapshot state, StackRevision target)
     {

@@ -6,6 +6,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 
@@ -35,12 +36,14 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
     }
 
     /// <summary>Returns when the store knows that a node has a complete copy of a volume, or after a few seconds.</summary>
-    public async Task WaitForRestoreAsync(string volume, NodeId node, CancellationToken ct)
-    {
-        var started = time.GetTimestamp();
-        while (store.Current is var state && !HasCompleteCopy(state.Find(node), volume) && ReportTimeout - time.GetElapsedTime(started) is var left && left > TimeSpan.Zero)
-            await store.ChangedWithinAsync(state.Revision, left, time, ct);
-    }
+    public Task WaitForRestoreAsync(string volume, NodeId node, CancellationToken ct) =>
+        WaitAsync(state => HasCompleteCopy(state.Find(node), volume), ct);
+
+    /// <summary>Returns when all tasks on stale copies of a volume have been told to stop, or after a few seconds.</summary>
+    public Task WaitForStopRequestsAsync(string name, CancellationToken ct) => WaitAsync(
+        state => state.FindVolume(name) is not { } volume
+            || !volume.StaleNodes.SelectMany(node => state.FindHolders(node, [volume])).Any(task => task is { IsLive: true, State: TaskState.Running }),
+        ct);
 
     /// <summary>Like <see cref="RefreshAsync"/>, for the volumes of a stack that have no home yet.</summary>
     public Task RefreshHomelessAsync(StackSpec stack, CancellationToken ct) =>
@@ -57,6 +60,27 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
         }
 
         return choices;
+    }
+
+    /// <summary>Returns one text for each service that a deploy would start empty, although it has data in an unnamed volume.</summary>
+    public async Task<List<string>> FindAbandonedDataAsync(StackSpec stack, bool prune, CancellationToken ct)
+    {
+        var switches = VolumeSwitchFinder.Find(store.Current, stack, prune).Where(change => change.NeedsConsent).ToList();
+        if (switches.Count == 0)
+            return [];
+        var sizes = await InspectAsync([.. switches.Select(change => change.Source)], isMeasured: true, ct);
+        return [.. switches.Where(change => !change.Volumes.All(IsEmpty)).Select(change => change.DescribeRefusal())];
+
+        // A copy that could not be measured may have data.
+        bool IsEmpty(string volume) => store.Current.FindCopies(volume)
+            .TrueForAll(copy => sizes.Exists(size => (size.Name, size.Node, size.Bytes) == (volume, copy.Node.Name, 0)));
+    }
+
+    private async Task WaitAsync(Func<Snapshot, bool> condition, CancellationToken ct)
+    {
+        var started = time.GetTimestamp();
+        while (store.Current is var state && !condition(state) && ReportTimeout - time.GetElapsedTime(started) is var left && left > TimeSpan.Zero)
+            await store.ChangedWithinAsync(state.Revision, left, time, ct);
     }
 
     private IEnumerable<(string Template, string Name, bool IsPerNode)> FindHomeless(StackSpec stack) =>

@@ -71,9 +71,7 @@ internal sealed record NodeAssignments(
             PlainNetworks = stack?.PlainNetworks,
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
-
-            // No other task can serve before the move has ended, so waiting for idle connections would only prolong the outage.
-            DrainFor = assigned.DrainFor is not null && state.GetUses(task).Any(use => use.Volume.Move is { StopsTasks: true }) ? null : assigned.DrainFor,
+            DrainFor = assigned.DrainFor is not null && IsLosingVolume(state, task) ? null : assigned.DrainFor,
         };
     }
 
@@ -159,6 +157,10 @@ internal sealed record NodeAssignments(
             && next is { Networks: null, Routes: null, Mesh: null, Volumes: null, VolumesToRemove: null, ImagesToKeep: null, Ingress: null };
         return isNothing ? null : next;
     }
+
+    // No other task can serve meanwhile. Waiting for open connections would prolong the outage, or accept writes that are lost.
+    private static bool IsLosingVolume(Snapshot state, ServiceTask task) =>
+        task.NodeId is { } node && state.GetUses(task).Any(use => VolumeHomeDecision.MustStop(state, use, task, node));
 
     // The target of a volume move gets the images before the tasks stop.
     private static IEnumerable<ServiceTask> FindPresentAndArriving(Snapshot state, NodeId node) => state.TasksOn(node).Concat(

@@ -100,7 +100,7 @@ internal static class VolumeReconciler
 
         context.Tx.Put(next);
         RecordEvents(context, state, volume, next);
-        foreach (var holder in holders.Where(h => isLocal && VolumeHomeDecision.MustStop(h.ToUse(next), h.Task, h.Node)).TakeWhile(_ => !context.Tx.IsFull))
+        foreach (var holder in holders.Where(h => isLocal && VolumeHomeDecision.MustStop(state, h.ToUse(next), h.Task, h.Node)).TakeWhile(_ => !context.Tx.IsFull))
             context.Stop(context.Tx.Find(holder.Task.Id) ?? holder.Task);
     }
 

@@ -32,11 +32,13 @@ internal static class VolumeHomeDecision
     public static List<NodeVolumeCopy> FindUndecided(Volume volume, List<NodeVolumeCopy> copies, bool isPerNode) =>
         Adopt(volume, copies, isPerNode, []).Homes.Count > 0 ? [] : copies.FindAll(copy => !volume.StaleNodes.Contains(copy.Node.Id));
 
-    /// <summary>Whether a task must stop, because its volume is moving or the data on its node is not the current one.</summary>
-    public static bool MustStop(VolumeUse use, ServiceTask task, NodeId node)
+    /// <summary>Whether a task must stop, because its volume is being moved or restored, or its node has a stale copy.</summary>
+    public static bool MustStop(Snapshot state, VolumeUse use, ServiceTask task, NodeId node)
     {
         var volume = use.Volume;
         if (volume.Move is { StopsTasks: true } move && move.From == node)
+            return true;
+        if (task.State >= TaskState.Ready && state.IsBeingRestored(volume.Name, node))
             return true;
 
         // A global service would get a new task on the same node at once; that one waits there.

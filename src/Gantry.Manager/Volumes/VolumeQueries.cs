@@ -75,6 +75,10 @@ internal static class VolumeQueries
             ? state.TasksOf(service.Id).Where(t => t.IsLive).Select(t => (0, t.NodeId)).Distinct().DefaultIfEmpty()
             : Enumerable.Range(1, Math.Max(1, service.Spec.Replicas)).Select(slot => (slot, (NodeId?)null));
 
+        /// <summary>Whether the node has reported that a restore of its copy has begun and not finished.</summary>
+        public bool IsBeingRestored(string volume, NodeId node) =>
+            state.Find(node)?.FindMarker(volume)?.State == VolumeCopyState.Incomplete;
+
         /// <summary>Returns the volumes that move together.</summary>
         public List<Volume> FindMoving(string moveId) => [.. state.Volumes.Where(v => v.Move?.Id == moveId)];
 

@@ -21,6 +21,11 @@ public sealed record DeployRequest(
     /// changing a stack without the folder that it came from.
     /// </summary>
     public bool KeepsFiles { get; init; }
+
+    /// <summary>
+    /// Lets a service start with an empty volume at a path where it now has data in a volume without a name. That volume is kept.
+    /// </summary>
+    public bool AllowEmptyVolumes { get; init; }
 }
 
 /// <summary>When a deploy resolves image tags to digests.</summary>

@@ -10,6 +10,9 @@ public sealed record VolumeCopy(string Name, long Generation, VolumeCopyState St
     /// <inheritdoc cref="VolumeHome.Slots"/>
     public IReadOnlyList<string> Slots { get; init => field = value ?? []; } = [];
 
+    /// <summary>The copy was restored from a backup, and no task has used it since.</summary>
+    public bool IsUnusedRestore { get; init; }
+
     /// <summary>For an <see cref="Services.AnonymousVolume"/>: the full name of its service. Otherwise null.</summary>
     public string? Service { get; init; }
 

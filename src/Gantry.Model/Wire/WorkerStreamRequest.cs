@@ -133,6 +133,9 @@ public sealed record VolumeOperationResult(string? Problem = null)
     /// <summary>The containers that use the volume are paused, as requested. Workers of older versions cannot do that.</summary>
     public bool IsPaused { get; init; }
 
+    /// <summary>The restored copy is not the current one; set by the manager.</summary>
+    public bool IsStale { get; init; }
+
     /// <summary>What the user should know although it succeeded; null if there is nothing.</summary>
     public string? Warning { get; init; }
 

@@ -144,7 +144,7 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
     private static IEnumerable<string> DescribeImageVolumes(AssignedTask task, ImageDetails image) =>
         from path in GetAnonymousPaths(task, image)
         where AnonymousVolume.FindMount(task.Container, path) is null
-        select $"The image has a volume at {path}, and the service mounts nothing there: each replica keeps its data in a volume of its own, and stays on the node that has it. Mount a named volume at this path to choose its name, or a tmpfs if the data is not needed.";
+        select $"The image has a volume at {path}, and the service mounts nothing there: each replica keeps its data in a volume of its own, and stays on the node that has it. If the data is not needed, mount a tmpfs at this path.";
 
     private List<string> Resolvers(AssignedTask task) =>
         [.. task.Container.Networks.Select(n => node.Networks.GatewayOf(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];

@@ -27,7 +27,7 @@ internal sealed record TaskRunnerContext(
 {
     public required TaskSecretFiles Files { get; init; }
 
-    public VolumeArchiver VolumeContents { get; init; } = new(Engine, Volumes, Path.GetTempPath());
+    public VolumeArchiver VolumeContents { get; init; } = new(Engine, Volumes, Path.GetTempPath(), TimeProvider.System);
 
     public StorageHandoverCheck Handover { get; } = new(Engine, ClusterId);
 

@@ -91,11 +91,23 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     public Task<IReadOnlyList<ContainerSummary>> ListRunningUsersAsync(string volume, CancellationToken ct) =>
         engine.Containers.ListAsync(EngineObjectFilter.None.And("volume", volume), all: false, ct);
 
+    /// <param name="allowsTasks">Ignores the containers that the manager can stop.</param>
+    /// <exception cref="InvalidDataException">Running containers mount the volume.</exception>
+    public async Task ThrowIfUsedAsync(string volume, bool allowsTasks, CancellationToken ct)
+    {
+        var users = (await ListRunningUsersAsync(volume, ct))
+            .Where(container => !allowsTasks || container.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) != clusterId)
+            .Select(container => container.Name)
+            .ToList();
+        if (users.Count > 0)
+            throw new InvalidDataException($"Running containers use volume {volume}: {string.Join(", ", users)}. Stop them first.");
+    }
+
     /// <summary>Checks a volume as it is here, which the manager may not have known at the deploy.</summary>
     /// <exception cref="EngineException">It is not of this cluster, or leads out of the engine's folder.</exception>
     public void RequirePlain(VolumeDetails volume)
     {
-        if (!IsOurs(volume) || HostPrivilegeDetector.ReachesOut(SpecOf(volume, wanted: null)))
+        if (!IsOurs(volume) || HostPrivilegeDetector.ReachesOut(ToSpec(volume, wanted: null)))
             throw NotPlain(volume.Name);
     }
 
@@ -139,7 +151,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         var missing = assigned.Values.ExceptBy(volumes.Select(v => v.Name), v => v.Name).Select(VolumeCopyRules.DescribeMissing);
         var list = new NodeVolumeList(
             [.. volumes.Where(v => !IsOurs(v)).Select(v => v.Name).Take(MostTold)],
-            [.. volumes.Where(v => IsOurs(v) || assigned.GetValueOrDefault(v.Name) is { External: false }).Select(v => SpecOf(v, assigned.GetValueOrDefault(v.Name))).Take(MostTold)],
+            [.. volumes.Where(v => IsOurs(v) || assigned.GetValueOrDefault(v.Name) is { External: false }).Select(v => ToSpec(v, assigned.GetValueOrDefault(v.Name))).Take(MostTold)],
             [.. missing.Concat(volumes.Select(v => Markers.Reconcile(v, GetAssigned))).OfType<VolumeCopy>().Take(MostTold)]);
         _surveyed.Raise();
         return list;
@@ -233,7 +245,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     private static EngineException NotPlain(string volume) => EngineException.Refused(
         null, new EngineCallDescription("mount the volume", volume), "on this node it was not created by Gantry, or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
 
-    private static VolumeSpec SpecOf(VolumeDetails made, VolumeSpec? wanted) => new(made.Name)
+    private static VolumeSpec ToSpec(VolumeDetails made, VolumeSpec? wanted) => new(made.Name)
     {
         Stack = made.Labels.GetValueOrDefault(GantryObjectLabels.Stack),
         Driver = made.Driver,

@@ -14,7 +14,7 @@ namespace Gantry.Worker.Volumes;
 /// So a helper container is created; that works for every driver, and needs no program in the image.
 /// </remarks>
 /// <param name="folder">For archives that are checked before they replace a volume's content.</param>
-internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volumes, string folder)
+internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volumes, string folder, TimeProvider time)
 {
     private const string Parent = "/gantry";
     private const string NamePrefix = "gantry-transfer.";
@@ -73,14 +73,15 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
 
     /// <summary>Replaces the content of a volume, which is created if it is missing. A bad archive changes nothing.</summary>
     /// <param name="spec">How to create it, and whether the restored copy is the current one.</param>
-    /// <param name="isForced">Even while containers use it.</param>
+    /// <param name="isForced">Has the tasks that use it stopped, instead of refusing.</param>
     /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
     public async Task ReceiveAsync(VolumeSpec spec, bool isForced, bool mustBePlain, Stream stream, CancellationToken ct)
     {
         var volume = spec.Name;
+        string? warning = null;
         var problem = await volumes.Transfers.TryRunAsync(volume, async () =>
         {
-            await ThrowIfUsedAsync(volume, isForced, ct);
+            await volumes.ThrowIfUsedAsync(volume, allowsTasks: isForced, ct);
             await using var checkedFile = new FileStream(Path.Combine(folder, $"restore-{volume}.tar"), new FileStreamOptions
             {
                 Mode = FileMode.Create,
@@ -93,17 +94,19 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             File.Delete(checkedFile.Name);
             await VolumeArchiveChecksum.VerifyAsync(new ChunkedStreamReader(stream), checkedFile, ct);
             checkedFile.Position = 0;
-            var found = await volumes.FindAsync(volume, ct) ?? await volumes.CreateAsync(spec, mustBePlain, ct);
+            var existing = await volumes.FindAsync(volume, ct);
+            var found = existing ?? await volumes.CreateAsync(spec, mustBePlain, ct);
             if (mustBePlain)
                 volumes.RequirePlain(found);
-            await ThrowIfUsedAsync(volume, isForced, ct);
+            if (existing is not null)
+                warning = await new VolumeRestoreGuard(volumes, time).PrepareAsync(existing, spec, stopsTasks: isForced, ct);
             if (VolumeFolder.Find(found) is { HasPlainData: true } local)
                 await ReplaceAsync(found, spec, () => BlockingStream.RunAsync(checkedFile, archive => Extract(archive, local, ct), ct));
             else
                 await WithHelperAsync(volume, isReadOnly: false, pausesUsers: false, helper => ReplaceAsync(found, spec, () => WriteByEngineAsync(helper, volume, checkedFile, ct)), ct);
         });
         volumes.RequestReport();
-        await stream.WriteMessageAsync(new VolumeOperationResult(problem), ct);
+        await stream.WriteMessageAsync(new VolumeOperationResult(problem) { Warning = warning }, ct);
     }
 
     /// <summary>
@@ -126,15 +129,6 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
 
             await VolumeMoveTarget.RemoveAbandonedAsync(engine, volumes, ct);
         });
-    }
-
-    private async Task ThrowIfUsedAsync(string volume, bool isForced, CancellationToken ct)
-    {
-        if (isForced)
-            return;
-        var users = await volumes.ListRunningUsersAsync(volume, ct);
-        if (users.Count > 0)
-            throw new InvalidDataException($"Running containers use volume {volume}: {string.Join(", ", users.Select(u => u.Name))}. Stop them first, or use --force.");
     }
 
     // The marker keeps tasks from starting on a part of the data, also if this process is killed.

@@ -20,8 +20,18 @@ internal static class VolumeCopyRules
     /// <summary>Returns the marker of a copy that was just restored from a backup.</summary>
     public static VolumeCopy GetRestoredMarker(VolumeSpec assigned, VolumeCopy? marker) =>
         assigned.Home is { } home ? CreateCurrent(assigned.Name, home)
-        : assigned.StaleUpTo is not null ? new VolumeCopy(assigned.Name, 0, VolumeCopyState.Stale)
+        : assigned.StaleUpTo is not null ? new VolumeCopy(assigned.Name, 0, VolumeCopyState.Stale) { IsUnusedRestore = true }
         : new VolumeCopy(assigned.Name, marker?.Generation ?? 0, VolumeCopyState.Current);
+
+    /// <summary>
+    /// Whether a restore must keep the copy that it replaces. The user has agreed to replace the current data, but may
+    /// not know what another copy holds.
+    /// </summary>
+    public static bool MustPreserve(VolumeSpec assigned, VolumeCopy? marker) =>
+        marker is not ({ State: VolumeCopyState.Incomplete } or { IsUnusedRestore: true })
+        && (assigned.Home is { } home
+            ? !IsAccepted(home, marker)
+            : assigned.StaleUpTo is not null || marker?.State == VolumeCopyState.Stale);
 
     /// <summary>Returns what the node reports about an existing copy; null if it knows nothing.</summary>
     public static VolumeCopy? Describe(VolumeSpec assigned, VolumeCopy? marker)

@@ -1,7 +1,6 @@
 using Gantry.Model.Faults;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;
@@ -16,7 +15,7 @@ internal sealed class VolumeMoveSource(IEngine engine, NodeVolumeProvisioner vol
             var found = await engine.Volumes.InspectAsync(volume, ct);
             if (volumes.FindProblem(found) is { } unusable)
                 throw new InvalidDataException(unusable);
-            await ThrowIfUsedAsync(volume, allowsTasks: true, ct);
+            await volumes.ThrowIfUsedAsync(volume, allowsTasks: true, ct);
             using var root = VolumeFolder.GetPlain(found).OpenData();
             var sender = new FolderSyncSender(root, time);
             for (var isFinal = false; !isFinal;)
@@ -36,25 +35,15 @@ internal sealed class VolumeMoveSource(IEngine engine, NodeVolumeProvisioner vol
         {
             Failpoint.Pass(isFinal ? "move.source-final" : "move.source-copy");
             if (isFinal)
-                await ThrowIfUsedAsync(volume, allowsTasks: false, ct);
+                await volumes.ThrowIfUsedAsync(volume, allowsTasks: false, ct);
             await BlockingStream.RunAsync(blocks, blocking => sender.SendPass(new BinaryWriter(blocking), isFinal, ct), ct);
             if (isFinal)
-                await ThrowIfUsedAsync(volume, allowsTasks: false, ct);
+                await volumes.ThrowIfUsedAsync(volume, allowsTasks: false, ct);
         }
         finally
         {
             // Also after a failure, whose reason follows the blocks.
             await blocks.EndAsync(ct);
         }
-    }
-
-    /// <param name="allowsTasks">The manager stops tasks before the final pass, but no other containers.</param>
-    private async Task ThrowIfUsedAsync(string volume, bool allowsTasks, CancellationToken ct)
-    {
-        var users = (await volumes.ListRunningUsersAsync(volume, ct))
-            .Where(c => !allowsTasks || c.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) != volumes.ClusterId)
-            .ToList();
-        if (users.Count > 0)
-            throw new InvalidDataException($"Running containers use volume {volume}: {string.Join(", ", users.Select(u => u.Name))}. Stop them first.");
     }
 }

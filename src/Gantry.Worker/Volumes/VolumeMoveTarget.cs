@@ -99,20 +99,14 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
     private async Task<string?> InstallAsync(VolumeSpec spec, VolumeFolder staging, CancellationToken ct)
     {
         var volume = await FindReplaceableAsync(spec.Name, ct) ?? await volumes.CreateAsync(spec, mustBePlain: false, ct);
-        var folder = VolumeFolder.GetPlain(volume);
-        var aside = Directory.Exists(folder.DataPath) && Directory.EnumerateFileSystemEntries(folder.DataPath).Any()
-            ? await volumes.CreateAsync(new VolumeSpec($"{spec.Name}.stale-{time.GetUtcNow():yyyyMMdd-HHmmss-fff}") { Stack = spec.Stack }, mustBePlain: false, ct)
-            : null;
-        volumes.Markers.Write(volume, _ => new VolumeCopy(spec.Name, 0, VolumeCopyState.Incomplete));
-        if (aside is not null)
-            LibC.Check(LibC.Rename(folder.DataPath, VolumeFolder.GetPlain(aside).DataPath), "rename", folder.DataPath);
-        LibC.Check(LibC.Rename(staging.DataPath, folder.DataPath), "rename", staging.DataPath);
+        var note = await new StaleCopyPreserver(volumes, time).SetAsideAsync(volume, spec.Stack, ct);
+        LibC.Check(LibC.Rename(staging.DataPath, VolumeFolder.GetPlain(volume).DataPath), "rename", staging.DataPath);
 
         // The engine cannot remove a volume without this folder.
         Directory.CreateDirectory(staging.DataPath);
 
         // Writing the marker flushes its folder, and with it the new name of the data.
         volumes.Markers.Write(volume, _ => new VolumeCopy(spec.Name, 0, VolumeCopyState.Stale));
-        return aside is null ? null : $"The earlier copy of {spec.Name} on the target is kept as volume {aside.Name}. Remove it with: gantry volume rm {aside.Name}";
+        return note;
     }
 }

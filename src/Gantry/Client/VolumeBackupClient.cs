@@ -27,7 +27,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
 
     /// <inheritdoc cref="BackUpAsync"/>
     /// <param name="from">An archive that <see cref="BackUpAsync"/> wrote. The node checks it before it changes anything.</param>
-    /// <returns>The name of the node that has the copy, and a warning if it is a stale one.</returns>
+    /// <returns>The name of the node that has the copy, and whether it is a stale one.</returns>
     public async Task<VolumeOperationResult> RestoreAsync(string volume, string? node, bool isForced, Stream from, CancellationToken ct)
     {
         var path = ApiPathBuilder.With(ApiPathBuilder.Of("volumes", volume, "restore"), ("node", node), ("force", ApiPathBuilder.Flag(isForced)));
@@ -38,7 +38,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
             var receipt = await ExchangeAsync(from, stream, ct);
             return receipt.Problem is null
                 ? receipt
-                : throw new CliException(ExitCode.Error, $"Node {receipt.Node} could not restore volume {volume}: {receipt.Problem}");
+                : throw new CliException(ExitCode.Error, $"Node {receipt.Node} could not restore volume {volume}: {receipt.Problem}", receipt.Warning);
         }
         catch (Exception broken) when (broken is WorkerConnectionException or WebSocketException || IsConnection(broken))
         {

@@ -32,8 +32,12 @@ internal static class DeployCommand
         var build = new Option<bool>("--build") { Description = "Before the deploy, build the images of services that have `build:`, using Docker on this machine" };
         var message = new Option<string?>("--message", "-m") { Description = "Description of this deployment, shown in 'gantry deployment ls'", HelpName = "TEXT" };
         var planOnly = new Option<bool>("--plan") { Description = "Show the plan without deploying, like gantry plan" };
+        var allowEmpty = new Option<bool>("--allow-empty-volumes")
+        {
+            Description = "Deploy even if a service then starts without the data that it has in an anonymous volume",
+        };
         var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
-        files.AddTo(command).With(stack, prune, strict, resolve, build, message, planOnly, parts.Common.Yes).Changes(parts);
+        files.AddTo(command).With(stack, prune, strict, resolve, build, message, planOnly, allowEmpty, parts.Common.Yes).Changes(parts);
         if (isDocker)
         {
             var withAuth = new Option<bool>("--with-registry-auth") { Description = "Ignored, because registry logins are always sent. Exists for compatibility with docker" };
@@ -46,14 +50,15 @@ internal static class DeployCommand
                 session, files, session.Get(stack), session.Get(prune), session.Get(strict), ResolveImageOption.Of(session.Get(resolve)), session.Get(message), session.Get(build));
             return session.Get(planOnly) || session.IsDryRun
                 ? PlanCommand.RunAsync(session, request, detailedExitCode: false, ct)
-                : RunAsync(session, request, ct);
+                : RunAsync(session, request, session.Get(allowEmpty), ct);
         });
     }
 
-    private static async Task<int> RunAsync(CommandContext session, DeployRequestBuilder intent, CancellationToken ct)
+    private static async Task<int> RunAsync(CommandContext session, DeployRequestBuilder intent, bool allowsEmptyVolumes, CancellationToken ct)
     {
         new ChangeSubmitter(session).CheckOptions();
         var (stack, request) = await intent.GatherAsync(isDryRun: false, ct);
+        request = request with { AllowEmptyVolumes = allowsEmptyVolumes };
         var path = ApiPathBuilder.Of("stacks", stack);
         List<(string, string)> headers = [("Idempotency-Key", RandomNumberGenerator.GetHexString(32, lowercase: true))];
         if (!session.Get(session.Common.Yes))

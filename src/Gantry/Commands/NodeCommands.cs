@@ -186,7 +186,7 @@ internal static class NodeRemovalCommands
         var nodes = SharedArguments.Several(parts.Node());
         var force = new Option<bool>("--force", "-f")
         {
-            Description = "Remove the nodes even if they run tasks or have the only copy of a volume's data. Their tasks are replaced on other nodes, where these volumes start empty",
+            Description = "Remove the nodes even if they run tasks or have the only copy of a volume's data. Tasks that need such a volume wait until you restore or reset it",
         };
         var command = new Command("rm", "Remove one or more nodes and revoke their certificates. The nodes must be down, or drained and without tasks")
             .With(nodes, force, parts.Common.DryRun, parts.Common.Quiet);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Client;
 using Gantry.Model.Api;
 using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
 using Gantry.Output;
 
 namespace Gantry.Commands;
@@ -169,7 +170,7 @@ internal static class VolumeBackupCommands
         var endpoint = EndpointOption();
         var node = parts.OfNode("Node to write the volume to (default: the one with the current data). On another node, the result is a stale copy that no service uses");
         var use = new Option<bool>("--use") { Description = "Make the restored copy the current one, like 'gantry volume use'" };
-        var force = new Option<bool>("--force") { Description = "Restore the volume even if services use it" };
+        var force = new Option<bool>("--force") { Description = "Stop the services that use the volume, and start them again after the restore" };
         var command = new Command("restore", "Replace the content of a volume with a backup. If the backup is damaged, nothing is changed");
         return command.With(volume, file, node, endpoint, force, use, parts.Common.Yes, parts.Common.Silent).Does(parts, async (session, ct) =>
         {
@@ -179,13 +180,23 @@ internal static class VolumeBackupCommands
             if (!session.Get(parts.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, $"Replace all data in volume {name}{(session.Get(node) is { } on ? $" on node {on}" : "")}?", ct))
                 return ExitCode.Error;
             var result = await new VolumeBackupClient(session.Api).RestoreAsync(name, session.Get(node), session.Get(force), from, ct);
+            if (result.Warning is { } warning)
+                session.Printer.Warning(warning);
             if (session.Get(use))
                 await VolumeHomeCommands.UseAsync(session, name, result.Node ?? "", ct);
+            if (session.Get(use) || session.Get(force))
+                await new VolumeServiceMonitor(session, name, result.Node ?? "").WaitAsync(ct);
             if (!session.Get(parts.Common.Silent))
-                session.Printer.Note($"Restored volume {name} on node {result.Node}. {(session.Get(use) ? "This copy is now the current one." : result.Warning)}".TrimEnd());
+                session.Printer.Note(DescribeRestore(name, result, session.Get(use)));
             return ExitCode.Ok;
         });
     }
+
+    private static string DescribeRestore(string volume, VolumeOperationResult result, bool isUsed) =>
+        $"Restored volume {volume} on node {result.Node}."
+        + (isUsed ? " This copy is now the current one."
+            : result.IsStale ? $" This copy is stale: no service uses it. To make it the current one, run: gantry volume use {volume} --node {result.Node}"
+            : "");
 
     private static Option<string?> EndpointOption() => new("--endpoint-url")
     {

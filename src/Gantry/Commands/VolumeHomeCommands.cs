@@ -23,6 +23,7 @@ internal static class VolumeHomeCommands
                 dryRun => CreateUseRequest(name, request, dryRun),
                 $"Use the copy of volume {name} on {request.Node}? Services will not see changes that only other copies have.",
                 $"Volume {name} {(session.IsDryRun ? "would use" : "now uses")} the copy on {request.Node}.",
+                new VolumeServiceMonitor(session, name, request.Node),
                 ct);
         });
     }
@@ -40,6 +41,7 @@ internal static class VolumeHomeCommands
                 dryRun => ApiRequest.Post(GetPath(name, "reset", dryRun), new VolumeResetRequest(session.Get(node)), ApiJsonContext.Default.VolumeResetRequest),
                 $"Start the services of volume {name} without its data?",
                 $"Volume {name} {(session.IsDryRun ? "would be" : "was")} reset: its services start with an empty volume.",
+                monitor: null,
                 ct);
         });
     }
@@ -76,7 +78,8 @@ internal static class VolumeHomeCommands
         ApiPathBuilder.With(ApiPathBuilder.Of("volumes", volume, action), ("dryRun", ApiPathBuilder.Flag(isDryRun)));
 
     /// <param name="createRequest">Its argument says whether the request is a dry run.</param>
-    private static async Task<int> ChangeAsync(CommandContext session, Func<bool, ApiRequest> createRequest, string question, string result, CancellationToken ct)
+    private static async Task<int> ChangeAsync(
+        CommandContext session, Func<bool, ApiRequest> createRequest, string question, string result, VolumeServiceMonitor? monitor, CancellationToken ct)
     {
         // A refusal comes before the question.
         await session.Api.SendAsync(createRequest(true), ct);
@@ -85,6 +88,8 @@ internal static class VolumeHomeCommands
             if (!session.Get(session.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, question, ct))
                 return ExitCode.Error;
             await session.Api.SendAsync(createRequest(false), ct);
+            if (monitor is not null)
+                await monitor.WaitAsync(ct);
         }
 
         session.Printer.Line(result);

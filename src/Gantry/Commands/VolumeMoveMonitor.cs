@@ -1,6 +1,5 @@
 using Gantry.Client;
 using Gantry.Model.Api;
-using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 using Gantry.Output;
 
@@ -13,7 +12,7 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Long enough for a server to restart, and for a database to start.</summary>
+    /// <summary>Long enough for a server to restart.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private VolumeMovePhase? _shownPhase;
@@ -30,7 +29,7 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
                 throw new CliException(ExitCode.Error, item.Move?.Message ?? "", $"To try again: gantry volume move {volume} --to {move.To}");
             session.Printer.Line(message);
             session.Printer.Flush();
-            await WaitForServicesAsync(item.UsedBy, ct);
+            await new VolumeServiceMonitor(session, volume, move.To).WaitAsync(ct);
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -77,27 +76,6 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
                     throw new CliException(ExitCode.Unreachable, $"The server became unreachable during the move of volume {volume}. No data was deleted.", $"When it is back, see which node has the data with: gantry volume inspect {volume}", ex);
             }
         }
-    }
-
-    private async Task WaitForServicesAsync(IReadOnlyList<string> services, CancellationToken ct)
-    {
-        var started = session.Time.GetTimestamp();
-        foreach (var service in services)
-        {
-            while (await IsStartingAsync(service, ct))
-            {
-                if (session.Time.GetElapsedTime(started) > Timeout)
-                    throw new CliException(ExitCode.TimedOut, $"The data was moved, but service {service} is not ready yet.", $"To see why: gantry explain {service}");
-                await Task.Delay(PollInterval, session.Time, ct);
-            }
-        }
-    }
-
-    private async Task<bool> IsStartingAsync(string service, CancellationToken ct)
-    {
-        var tasks = await session.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("service", service)), ApiJsonContext.Default.ListResponseTaskItem, ct);
-        return tasks.Items.Any(task => task.Desired <= DesiredTaskState.Running && (task.Node ?? move.To) == move.To
-            && task.Observed is { State: < TaskState.Running } or { State: TaskState.Running, Health: TaskHealth.Starting or TaskHealth.Unhealthy });
     }
 
     private void Show(VolumeMoveItem current)

@@ -62,7 +62,7 @@ internal sealed class WorkerComponents : IDisposable
             new ProbeRunner(_engine, time), new TaskStatusOutbox(), new ContainerStartLimiter(StartsPerCore * Environment.ProcessorCount), Identity)
         {
             Files = new TaskSecretFiles(TaskSecretFiles.FolderOf(Identity.Id), (kind, name, version, ct) => link.SecretForAsync(Identity.Id, kind, name, version, ct)),
-            VolumeContents = new VolumeArchiver(_engine, volumes, settings.DataDirectory),
+            VolumeContents = new VolumeArchiver(_engine, volumes, settings.DataDirectory, time),
             Published = published,
             StartOnSeveralNetworks = dns.Starting.DuringAsync,
             HasProcess = container => processes.IsRunning(container.Pid, container.Id),

@@ -64,13 +64,13 @@ public sealed class VolumeContentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_volume_that_a_container_uses_is_restored_only_by_force()
+    public async Task A_volume_is_never_restored_under_a_container_that_Gantry_cannot_stop()
     {
         await RunUserAsync();
         var archive = await SealedAsync("a");
 
         Assert.Contains("db", await RestoreAsync(archive), StringComparison.Ordinal);
-        Assert.Null(await RestoreAsync(archive, isForced: true));
+        Assert.Contains("db", await RestoreAsync(archive, isForced: true), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
         Assert.True(await IsPausedAsync(db));
         _worker.Engine.Gate.Fault = _ => null;
 
-        await new VolumeArchiver(_worker.Engine, _worker.Node.Volumes, Path.GetTempPath()).RecoverAsync(Ct);
+        await new VolumeArchiver(_worker.Engine, _worker.Node.Volumes, Path.GetTempPath(), TimeProvider.System).RecoverAsync(Ct);
 
         Assert.False(await IsPausedAsync(db));
         Assert.Single(await _worker.Engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct));

@@ -112,7 +112,7 @@ internal static class ImageVolumeNetworkRoutes
                 Query =
                 [
                     ("node", "Node to write the volume to (default: the one with the current data). On another node, the result is a stale copy."),
-                    ("force", "If true, replaces the content even if services use the volume."),
+                    ("force", "If true, stops the tasks that use a local volume, and starts them again after the restore."),
                 ],
             },
             new VolumeBackupRelay(api).RestoreAsync,

@@ -59,6 +59,9 @@ internal static class VolumeHomeRoutes
             throw ApiProblemFactory.NotFound($"No volume '{name}' found. List volumes with 'gantry volume ls'.");
         var item = ChangeResponseMapper.Done(await api.Commands.ChangeVolumeHome.RunAsync(
             context => change(context, name, body), state => VolumeItemMapper.Find(state, name) ?? new VolumeItem(name, null, "local", false, [], []), request.Actor, request.IsDryRun, request.Aborted));
+
+        // Clients follow the restart in the list of tasks, and must not find it unchanged.
+        await api.Commands.VolumeCopies.WaitForStopRequestsAsync(name, request.Aborted);
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.VolumeItem));
     }
 }

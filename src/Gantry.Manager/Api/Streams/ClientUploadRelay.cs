@@ -112,7 +112,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api)
         if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(VolumeOperationResult.Protocol))
             throw ApiProblemFactory.InvalidRequest($"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'.");
         var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.QueryText("node"));
-        if (!isForced && VolumeLocator.InUse(api.Store.Current, volume, node) is { } used)
+        if (VolumeLocator.FindRestoreObstacle(api.Store.Current, volume, node, isForced) is { } used)
             throw ApiProblemFactory.Refused(used);
         var spec = VolumeLocator.GetSpecToRestore(api.Store.Current, volume, node);
         await using var worker = await api.Streams.OpenAsync(
@@ -124,8 +124,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api)
             var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
             if (receipt.Problem is null)
                 await RecordAsync(volume, node, http.Caller.Actor, ct);
-            var warning = spec.StaleUpTo is null ? null : $"The copy on {node.Name} is stale: no service uses it. To make it the current one, run: gantry volume use {volume} --node {node.Name}";
-            await client.WriteMessageAsync(receipt with { Node = node.Name, Warning = warning }, ct);
+            await client.WriteMessageAsync(receipt with { Node = node.Name, IsStale = spec.StaleUpTo is not null }, ct);
         }, api.Time, ct);
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }

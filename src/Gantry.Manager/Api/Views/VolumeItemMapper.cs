@@ -52,9 +52,10 @@ internal static class VolumeItemMapper
     {
         var made = state.Nodes.SelectMany(node => (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver))).ToList();
         var byStaleness = made.ToLookup(m => m.Node.FindMarker(name)?.State == VolumeCopyState.Stale, m => m.Node.Id);
-        return made.Count == 0 ? null : new VolumeItem(name, null, made[0].Driver, false, GetNames(state, byStaleness[false]), [])
+        var original = SetAsideVolumeName.FindOriginal(name) is { } copied ? state.FindVolume(copied) : null;
+        return made.Count == 0 ? null : new VolumeItem(name, original?.Stack, made[0].Driver, false, GetNames(state, byStaleness[false]), [])
         {
-            Kept = true,
+            Kept = original is null,
             StaleNodes = GetNames(state, byStaleness[true]),
         };
     }

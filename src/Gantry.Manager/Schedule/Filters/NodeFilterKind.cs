@@ -208,8 +208,11 @@ internal static class VolumeFilter
     public static (string Reason, string Change) DescribeRefusal(string volume, List<Node> homes, Node node)
     {
         var names = string.Join(", ", homes.Select(n => n.Name).Order(StringComparer.Ordinal));
+        var useStale = node.VolumeCopies.Any(copy => copy.Name == volume && copy.State == Model.Volumes.VolumeCopyState.Stale)
+            ? $" use the older data of the stale copy (gantry volume use {volume} --node {node.Name}),"
+            : "";
         return homes.TrueForAll(n => n.State == NodeState.Down)
-            ? ($"the data of volume {volume} is on {names}, which {(homes.Count == 1 ? "is" : "are")} down", $"bring {names} back with its data, or restore a backup (gantry volume restore {volume} FILE --node {node.Name} --use)")
+            ? ($"the data of volume {volume} is on {names}, which {(homes.Count == 1 ? "is" : "are")} down", $"bring {names} back with its data,{useStale} or restore a backup (gantry volume restore {volume} FILE --node {node.Name} --use)")
             : ($"the data of volume {volume} is on {names}", $"move the volume there (gantry volume move {volume} --to {node.Name})");
     }
 }

@@ -26,7 +26,7 @@ public sealed class VolumeRouteTests
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, removal.StatusCode);
         Assert.Contains("shop_web", (await ApiRig.ReadAsync(removal, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
-        Assert.Contains("'gantry service scale shop_web=0'", VolumeLocator.InUse(rig.Store.Current, "shop_data", rig.Store.Current.FindNode("n1")!), StringComparison.Ordinal);
+        Assert.Contains("'gantry service scale shop_web=0'", VolumeLocator.FindRestoreObstacle(rig.Store.Current, "shop_data", rig.Store.Current.FindNode("n1")!, isForced: false), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,0 +1,33 @@
+using Gantry.Model.Volumes;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Wire;
+using Gantry.Worker.Volumes.Files;
+
+namespace Gantry.Worker.Volumes;
+
+/// <summary>
+/// Keeps a stale copy under another name before a move or a restore takes its place. After the loss of the home, it may
+/// be the newest data that is left.
+/// </summary>
+internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProvider time)
+{
+    /// <summary>Moves the files of a volume into a new one. The volume is then empty, and marked as incomplete.</summary>
+    /// <returns>For people: where the files are. Null if there were none.</returns>
+    /// <exception cref="EngineException">The new volume cannot be created.</exception>
+    /// <exception cref="IOException">The files cannot be moved.</exception>
+    public async Task<string?> SetAsideAsync(VolumeDetails volume, string? stack, CancellationToken ct)
+    {
+        var path = VolumeFolder.GetPlain(volume).DataPath;
+        var spec = new VolumeSpec(SetAsideVolumeName.Create(volume.Name, time.GetUtcNow())) { Stack = stack };
+        var aside = Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any()
+            ? await volumes.CreateAsync(spec, mustBePlain: false, ct)
+            : null;
+        volumes.Markers.Write(volume, _ => new VolumeCopy(volume.Name, 0, VolumeCopyState.Incomplete));
+        if (aside is null)
+            return null;
+        LibC.Check(LibC.Rename(path, VolumeFolder.GetPlain(aside).DataPath), "rename", path);
+        Directory.CreateDirectory(path);
+        return $"The earlier copy of {volume.Name} on the target is kept as volume {aside.Name}. "
+            + $"Remove it with: gantry volume rm {aside.Name}";
+    }
+}

@@ -1,0 +1,94 @@
+using System.Text.RegularExpressions;
+using Gantry.ClusterTests.Testing;
+
+namespace Gantry.ClusterTests.Volumes;
+
+/// <summary>Commands that replace the data of a volume, or give a service another volume.</summary>
+public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeCluster>
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_restore_keeps_the_stale_copy_that_it_replaces_and_prune_leaves_it()
+    {
+        var stack = await lab.DeployOnAsync("m2");
+        var (volume, backup) = ($"{stack}_data", lab.GetPath($"{stack}.tar"));
+        await lab.RunAsync(0, "volume", "backup", volume, backup);
+        await lab.ExecAsync($"{stack}_db", "echo newer >/d/order");
+        await lab.RunAsync(0, "volume", "move", volume, "--to", "m3");
+
+        // The second restore replaces only the first.
+        await lab.RunAsync(0, "volume", "restore", volume, backup, "--node", "m2", "-y");
+        await lab.RunAsync(0, "volume", "restore", volume, backup, "--node", "m2", "-y");
+        await lab.RunAsync(0, "volume", "prune", "-y");
+
+        var kept = await lab.GetMachine("m2").Engine.DockerAsync(Ct, "volume", "ls", "-q", "--filter", $"name={volume}.stale");
+        var name = Assert.Single(kept.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Equal("newer", await lab.RunOnEngineAsync("m2", name, "cat /d/order"));
+        await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
+    }
+
+    [Fact]
+    public async Task A_forced_restore_stops_the_service_before_it_replaces_the_files()
+    {
+        var stack = await lab.DeployOnAsync("m2");
+        var (volume, backup) = ($"{stack}_data", lab.GetPath($"{stack}.tar"));
+        await lab.WaitForTaskAsync(stack);
+        await lab.ExecAsync($"{stack}_db", "echo backup >/d/log");
+        await lab.RunAsync(0, "volume", "backup", volume, backup);
+
+        await lab.RunAsync(0, "volume", "restore", volume, backup, "--force", "-y");
+
+        await lab.WaitForTaskAsync(stack);
+        Assert.Equal("backup\nstart\n", await lab.ExecAsync($"{stack}_db", "cat /d/log"));
+        await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
+    }
+
+    [Fact]
+    public async Task Nothing_runs_on_the_previous_copy_when_volume_use_returns()
+    {
+        var stack = RandomStack.Named("use");
+        var (volume, backup) = ($"{stack}_data", lab.GetPath($"{stack}.tar"));
+        var slow = VolumeCluster.Logger.Replace("echo stop", "sleep 3; echo stop", StringComparison.Ordinal);
+        await lab.ApplyAsync(0, "deploy", stack, $"services: {{db: {{{slow}, volumes: ['data:/d']}}}}\nvolumes: {{data: }}");
+        var (home, container) = await lab.WaitForTaskAsync(stack);
+        var other = home == "m2" ? "m3" : "m2";
+        await lab.RunAsync(0, "volume", "backup", volume, backup);
+        await lab.RunAsync(0, "volume", "restore", volume, backup, "--node", other, "-y");
+
+        await lab.RunAsync(0, "volume", "use", volume, "--node", other, "-y");
+
+        Assert.DoesNotContain(container, lab.Cluster.Running());
+        Assert.Equal(other, (await lab.WaitForTaskAsync(stack)).Node);
+        await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
+    }
+
+    [Fact]
+    public async Task A_deploy_does_not_leave_the_data_of_an_unnamed_volume_behind_unless_it_is_allowed()
+    {
+        var stack = RandomStack.Named("anon");
+        await DeployAsync(0, "db", "/d");
+        await lab.ExecAsync($"{stack}_db", "echo precious >/d/order");
+
+        await DeployAsync(1, "renamed", "/d");
+        var refusal = await DeployAsync(1, "db", "data:/d");
+
+        await DeployAsync(0, "renamed", "data:/d", Regex.Match(refusal, "`(name: .*?)`").Groups[1].Value);
+        Assert.Equal("precious\n", await lab.ExecAsync($"{stack}_renamed", "cat /d/order"));
+
+        // The file has named this volume, so a warning is enough.
+        Assert.Contains($"volume {stack}_db.", await DeployAsync(0, "renamed", "/d"), StringComparison.Ordinal);
+        await lab.ExecAsync($"{stack}_renamed", "echo disposable >/d/order");
+        await DeployAsync(0, "renamed", "data:/d", options: "--allow-empty-volumes");
+        await lab.ExecAsync($"{stack}_renamed", "test ! -e /d/order");
+        await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
+
+        async Task<string> DeployAsync(int exitCode, string service, string mount, string volume = "", params string[] options)
+        {
+            var path = lab.GetPath($"{stack}.yaml");
+            await File.WriteAllTextAsync(
+                path, $"services: {{{service}: {{{VolumeCluster.Logger}, volumes: ['{mount}']}}}}\nvolumes: {{data: {{{volume}}}}}", Ct);
+            return (await lab.RunAsync(exitCode, ["deploy", "-f", path, stack, "-y", .. options])).Errors;
+        }
+    }
+}
