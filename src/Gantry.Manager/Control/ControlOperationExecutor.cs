@@ -19,20 +19,20 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
     public async ValueTask<StackChangeReport> RunAsync(
         Func<ChangeContext, StackChangeOutcome> apply, Actor actor, bool dryRun, CancellationToken ct)
     {
-        var now = time.GetUtcNow();
         if (dryRun)
         {
             StackChangeOutcome? planned = null;
             var state = store.Current;
-            var plan = PlanOf(tx => planned = apply(tx), actor, now, state);
+            var plan = PlanOf(tx => planned = apply(tx), actor, time.GetUtcNow(), state);
             return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan };
         }
 
-        var (outcome, @base) = await store.UpdateAsync(
+        var (outcome, @base, now) = await store.UpdateAsync(
             tx =>
             {
-                var made = apply(new ChangeContext(tx, actor, now, ids));
-                return (made, tx.Base);
+                // Read here, so that deployments have their times in the order of their commits.
+                var context = new ChangeContext(tx, actor, time.GetUtcNow(), ids);
+                return (apply(context), tx.Base, context.Now);
             },
             ct);
         return new StackChangeReport(outcome, IsDryRun: false, store.Current.Revision)

@@ -42,7 +42,8 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
         var services = known is not null && state.IsLocal(known)
             ? state.FindUses(volume).Where(use => use.Service.Spec.Container.MountsVolume(volume) && NeedsAny(use, nodes)).Select(use => use.Service)
             : state.Services.Where(s => !s.IsRemoved && s.Spec.Container.MountsVolume(volume));
-        var users = services.Where(s => !JobRunQueries.IsFinishedCommand(state, s)).Select(s => s.FullName).Distinct().Order(StringComparer.Ordinal).ToList();
+        var users = services.Where(s => !JobRunQueries.IsFinishedCommand(state, s)).Select(s => s.FullName)
+            .Union(state.FindPendingServices(service => service.Container.MountsVolume(volume))).Order(StringComparer.Ordinal).ToList();
         return users.Count == 0
             ? null
             : $"Volume {volume} is used by {(users.Count == 1 ? "service" : "services")} {string.Join(", ", users)}. Remove {(users.Count == 1 ? "it" : "them")} first with 'gantry service rm', or remove the volume from the compose file and deploy again.";

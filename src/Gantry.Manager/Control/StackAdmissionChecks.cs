@@ -162,6 +162,9 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
 
     private static IEnumerable<string> Networks(Snapshot state, StackSpec stack)
     {
+        // Other stacks get their subnets only with their first task.
+        var declared = state.Stacks.Where(other => other.Name != stack.Name && !other.IsRemoved)
+            .SelectMany(other => state.FindStackRevision(other.Name, other.Revision)?.Networks ?? []).Where(n => !n.External).ToList();
         foreach (var network in stack.Networks.Where(n => !n.External))
         {
             if (state.FindNetwork(network.Name) is { Stack: { } owner, IsRemoved: false } && owner != stack.Name)
@@ -169,9 +172,10 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
 
             // The stack's own networks that are no longer in the file are removed first.
             var others = state.Networks.Where(n => n.Name != network.Name && (n.Stack != stack.Name || stack.Networks.Any(other => other.Name == n.Name)));
-            if (network.Subnet is { } subnet && new SubnetPool(state.Settings.AddressPool).Refuse(subnet, [.. others.SelectMany(n => n.Subnets.Values)]) is { } refusal)
+            var taken = others.SelectMany(n => n.Subnets.Values).Concat(declared.Select(n => n.Subnet).OfType<string>());
+            if (network.Subnet is { } subnet && new SubnetPool(state.Settings.AddressPool).Refuse(subnet, [.. taken]) is { } refusal)
                 yield return $"Network '{network.Name}': {refusal}";
-            if (Ipv6Conflict(network, others.Where(n => n.Stack != stack.Name).Select(n => n.Spec).Concat(stack.Networks.TakeWhile(n => n.Name != network.Name))) is { } other)
+            if (Ipv6Conflict(network, others.Where(n => n.Stack != stack.Name).Select(n => n.Spec).Concat(declared).Concat(stack.Networks.TakeWhile(n => n.Name != network.Name))) is { } other)
                 yield return $"Network '{network.Name}': Subnet {network.Ipv6Subnet} overlaps with {other.Ipv6Subnet} of network '{other.Name}'. Choose another one.";
         }
     }

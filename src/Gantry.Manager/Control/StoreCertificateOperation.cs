@@ -54,8 +54,8 @@ internal sealed class RemoveCertificateOperation(StateStore store, TimeProvider 
     {
         if (tx.State.FindCertificate(name) is not { } known)
             return new ObjectChangeOutcome<StoredIngressCertificate>.NotFound($"Certificate '{name}' not found. List certificates with 'gantry certificate ls'.");
-        if (tx.State.Services.FirstOrDefault(s => !s.IsRemoved && s.Spec.Ingress.Any(r => r.Tls == name)) is { } user)
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"Certificate {name} is used by service {user.FullName}. Remove it from the compose file of the service and deploy again first.");
+        if (tx.State.FindDeclaredServices(service => service.Ingress.Any(route => route.Tls == name)) is [var user, ..])
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"Certificate {name} is used by service {user}. Remove it from the compose file of the service and deploy again first.");
         tx.Remove(known);
 
         // A new CA follows at once, and signs them again.

@@ -86,8 +86,9 @@ internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
             return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.NotFound(kind, name));
         if (condition.Refuse(kind, name, newest) is { } stale)
             return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(stale);
-        var asked = tx.State.Services.Where(s => kind == SecretKind.Secret && !s.IsRemoved && s.Spec.Ingress.Any(r => r.BasicAuth == name));
-        if (SecretConsumerFinder.Of(tx.State, kind, name).Union(asked).Select(s => s.FullName).ToList() is { Count: > 0 } users)
+        var users = tx.State.FindDeclaredServices(service => service.Container.GrantsOf(kind).Any(grant => grant.Source == name)
+            || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name)));
+        if (users.Count > 0)
             return new ObjectChangeOutcome<StoredSecretVersion>.Rejected($"The {word} {name} is used by {string.Join(", ", users)}. Remove it from the compose files of these services and deploy them first.");
 
         foreach (var version in tx.State.VersionsOf(kind, name).ToList())

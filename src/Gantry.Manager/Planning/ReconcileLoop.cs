@@ -71,11 +71,10 @@ internal sealed partial class ReconcileLoop(
 
     private async Task<(ReconcileSchedule Schedule, bool HasWritten, bool IsFull)> RoundAsync(ReconcileScope look, CancellationToken ct)
     {
-        var now = _time.GetUtcNow();
         return await store.UpdateAsync(
             tx =>
             {
-                var schedule = decide(tx, look, now);
+                var schedule = decide(tx, look, _time.GetUtcNow());
                 Failpoint.Pass("manager.after-decide");
                 return (schedule, tx.Writes.Count > 0, tx.IsFull);
             },

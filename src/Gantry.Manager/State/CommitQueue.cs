@@ -14,9 +14,25 @@ internal sealed class CommitQueue(Snapshot durable)
     private readonly Lock _lock = new();
     private readonly Channel<CommitRequest> _requests = Channel.CreateUnbounded<CommitRequest>(new UnboundedChannelOptions { SingleReader = true });
     private Snapshot _ahead = durable;
+    private Task _aheadSaved = Task.CompletedTask;
 
     /// <summary>The newest state including everything that was accepted, durable or not.</summary>
     public Snapshot Ahead => Volatile.Read(ref _ahead);
+
+    /// <summary>Returns <see cref="Ahead"/>, and a task that completes when it is durable, or fails if it never will be.</summary>
+    public (Snapshot State, Task Saved) GetAhead()
+    {
+        lock (_lock)
+            return (_ahead, _aheadSaved);
+    }
+
+    /// <summary>Like <see cref="Add"/>, for a transaction on the state of <see cref="GetAhead"/>.</summary>
+    /// <returns>Null if that state was not saved.</returns>
+    public CommitRequest? TryAdd(Transaction tx, Task baseSaved)
+    {
+        lock (_lock)
+            return baseSaved.IsFaulted ? null : Add(tx);
+    }
 
     /// <exception cref="ObjectDisposedException">The queue is closed.</exception>
     public CommitRequest Add(Transaction tx)
@@ -27,6 +43,8 @@ internal sealed class CommitQueue(Snapshot durable)
             if (!_requests.Writer.TryWrite(request))
                 throw new ObjectDisposedException(nameof(StateStore), "The store is closing; the change was not saved.");
             Volatile.Write(ref _ahead, request.Ahead);
+            if (request.Conflict is null)
+                _aheadSaved = request.Answer;
             return request;
         }
     }
@@ -52,6 +70,7 @@ internal sealed class CommitQueue(Snapshot durable)
         lock (_lock)
         {
             Volatile.Write(ref _ahead, durable);
+            _aheadSaved = Task.CompletedTask;
             group.Fail(reason);
             while (_requests.Reader.TryRead(out var behind))
                 behind.Fail(reason);

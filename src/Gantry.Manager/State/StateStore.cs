@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Gantry.Manager.State.Tables;
@@ -11,7 +12,6 @@ namespace Gantry.Manager.State;
 /// <summary>The cluster's state: an immutable snapshot, transactions on it, and a watch. A single loop applies all changes.</summary>
 internal sealed partial class StateStore : IAsyncDisposable
 {
-    // When many callers change one object at once, one succeeds per round: this limits how many there may be.
     private const int MostAttempts = 64;
 
     private readonly IStateBackend _backend;
@@ -19,6 +19,8 @@ internal sealed partial class StateStore : IAsyncDisposable
     private readonly ILogger<StateStore> _log;
     private readonly WatchCache _window;
     private readonly CommitQueue _commits;
+    [SuppressMessage("Usage", "CA2213", Justification = "It has no wait handle, and updates that wait for it must learn that the store is closed.")]
+    private readonly SemaphoreSlim _updateLock = new(1);
     private readonly Task _loop;
     private Snapshot _current;
     private TaskCompletionSource _changed = NewSignal();
@@ -86,33 +88,26 @@ internal sealed partial class StateStore : IAsyncDisposable
         if (tx.IsEmpty)
             return Committed(tx, Current);
 
-        var limits = _backend.Limits;
-        if (tx.Operations > limits.Operations || (tx.Writes.Count > 1 && tx.Bytes > limits.Bytes))
-        {
-            throw new InvalidOperationException(
-                $"The transaction is too large: it has {tx.Operations} operations and {tx.Bytes} bytes. Commit it when IsFull is true.");
-        }
-
+        ThrowIfTooLarge(tx);
         ct.ThrowIfCancellationRequested();
         return Committed(tx, await _commits.Add(tx).Answer);
     }
 
     /// <summary>
-    /// Runs the change on the newest state and commits it; retries after a conflict. The change may run several times,
-    /// so it must only read and write the transaction; an exception aborts it.
+    /// Runs the change on the newest state and commits it. Updates run one at a time, and each sees all earlier ones, so
+    /// whatever a change has checked still holds at its commit. It runs again if a worker's report was written to the same
+    /// object meanwhile, so it must only read and write the transaction; an exception aborts it.
     /// </summary>
+    /// <returns>The result of the change, when it and everything that it has read are durable.</returns>
+    /// <exception cref="StoreUnavailableException">It could not be made durable; nothing of it is visible.</exception>
     public async ValueTask<T> UpdateAsync<T>(Func<Transaction, T> change, CancellationToken ct)
     {
         for (var attempt = 1; ; attempt++)
         {
-            // After a conflict, build on submitted commits: against a writer that keeps submitting ahead, a change
-            // based on the durable state would always conflict.
-            var tx = attempt == 1 ? Begin() : BeginAhead();
-            var result = change(tx);
             try
             {
-                await CommitAsync(tx, ct);
-                return result;
+                if (await TryUpdateAsync(change, ct) is (true, var result))
+                    return result;
             }
             catch (StoreConflictException conflict) when (attempt < MostAttempts)
             {
@@ -239,6 +234,51 @@ internal sealed partial class StateStore : IAsyncDisposable
         var tx = Begin();
         tx.Put(new ClusterSettings(id, _time.GetUtcNow()));
         await CommitAsync(tx, ct);
+    }
+
+    /// <returns>False if the change has read a commit that was then not saved.</returns>
+    private async ValueTask<(bool IsCommitted, T Result)> TryUpdateAsync<T>(Func<Transaction, T> change, CancellationToken ct)
+    {
+        T result;
+        Task<bool> committing;
+        await _updateLock.WaitAsync(ct);
+        try
+        {
+            var (state, saved) = _commits.GetAhead();
+            var tx = BeginOn(state);
+            result = change(tx);
+            committing = TryCommitAsync(tx, saved, ct);
+        }
+        finally
+        {
+            // The transaction is in the queue by now. The next update does not wait for the disk.
+            _updateLock.Release();
+        }
+
+        return (await committing, result);
+    }
+
+    private async Task<bool> TryCommitAsync(Transaction tx, Task baseSaved, CancellationToken ct)
+    {
+        tx.Seal();
+        ThrowIfTooLarge(tx);
+        ct.ThrowIfCancellationRequested();
+        if (!tx.IsEmpty && _commits.TryAdd(tx, baseSaved) is { } request)
+            await request.Answer;
+        await baseSaved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (baseSaved.IsFaulted)
+            return false;
+        Interlocked.Add(ref _illegalMoves, tx.RefusedMoves);
+        return true;
+    }
+
+    private void ThrowIfTooLarge(Transaction tx)
+    {
+        if (tx.Operations > Limits.Operations || (tx.Writes.Count > 1 && tx.Bytes > Limits.Bytes))
+        {
+            throw new InvalidOperationException(
+                $"The transaction is too large: it has {tx.Operations} operations and {tx.Bytes} bytes. Commit it when IsFull is true.");
+        }
     }
 
     private Snapshot Committed(Transaction tx, Snapshot state)

@@ -1,6 +1,7 @@
 namespace Gantry.Manager.State;
 
 /// <summary>Runs updates one after the other, preparing each while the previous one is being saved. Not thread-safe.</summary>
+/// <remarks>Only for reports of workers: conflicts are found per object, so a change must not rely on any that it does not write.</remarks>
 internal sealed class TransactionPipeline(StateStore store)
 {
     private Task _last = Task.CompletedTask;
