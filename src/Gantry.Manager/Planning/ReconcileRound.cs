@@ -38,6 +38,7 @@ internal static class ReconcileRound
         };
         if (look.IsEverything)
         {
+            NodeRangeReconciler.Apply(context);
             PortAndSubnetAllocator.ForgetRemovedNodes(tx);
             StackReconciler.ForgetUnusedNetworks(tx);
         }

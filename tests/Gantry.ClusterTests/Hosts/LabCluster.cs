@@ -138,7 +138,9 @@ internal sealed class LabCluster : IAsyncDisposable
     private async Task JoinAsync(CancellationToken ct)
     {
         var machines = Lab.Machines.Skip(1).Take(_nodes - 1).ToList();
-        var token = await TokenAsync(machines.Count, ct);
-        _workers.AddRange(machines.Select(m => new WorkerProcess(m, new Uri($"https://{ServerMachine.Address}:{Port}"), token)));
+
+        // A token for each, as provisioning tools use them: then the joins have no object in common.
+        var tokens = await Task.WhenAll(machines.Select(_ => TokenAsync(uses: 1, ct)));
+        _workers.AddRange(machines.Zip(tokens, (m, token) => new WorkerProcess(m, new Uri($"https://{ServerMachine.Address}:{Port}"), token)));
     }
 }
