@@ -47,6 +47,8 @@ internal sealed record ControlOperations(
     CredentialOperations Credentials,
     DataKeyCipher Secrets)
 {
+    public DecryptionCheck Decryption { get; } = new(Secrets);
+
     /// <param name="readCompose">Reads the compose files of a bundle for the stack with this name.</param>
     /// <param name="managers">Addresses of the managers for workers, <c>https://host:port</c>.</param>
     /// <param name="reserved">Ports that this server listens on.</param>

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using Gantry.Manager.Control;
 using Gantry.Manager.Security;
@@ -66,33 +67,32 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
 
     private ApiProblem ProblemOf(HttpContext http, Exception failure)
     {
-        switch (failure)
-        {
-            case ApiProblemException known:
-                return known.Problem;
-            case JsonException wrong:
-                return ApiProblemFactory.InvalidRequest($"Invalid body for {http.Request.Path}: {FirstSentence(wrong.Message)}").Problem;
-            case BadHttpRequestException { StatusCode: 413 }:
-                return ApiProblemFactory.TooLarge($"The body is larger than the limit of {RequestParser.MostBodyBytes >> 20} MiB.").Problem;
-            case BadHttpRequestException bad:
-                return ApiProblemFactory.Of(bad.StatusCode, "Bad request", "invalid_request", bad.Message).Problem;
-            case RevisionCompactedException gone:
-                return ApiProblemFactory.RevisionGone(gone.Message).Problem;
-            case StoreConflictException conflict:
-                return ApiProblemFactory.Conflict($"{conflict.Message} Read the latest version, then retry.").Problem;
-            case StoreUnavailableException { Trouble: StoreFailureReason.Full } full:
-                return ApiProblemFactory.StoreFull(full.Message).Problem;
-            case StoreUnavailableException unavailable:
-                return ApiProblemFactory.StoreUnavailable(unavailable.Message).Problem;
-            case SecretsLockedException locked:
-                return ApiProblemFactory.SecretsLocked(locked.Message).Problem;
-            case WorkerConnectionException line:
-                return ApiProblemFactory.WorkerUnreachable(line.Message).Problem;
-            default:
-                LogFailed(http.Request.Method, http.Request.Path, failure);
-                return ApiProblemFactory.Internal().Problem;
-        }
+        if ((ExplainRequestFailure(http, failure) ?? ExplainStoreFailure(failure)) is { } known)
+            return known.Problem;
+        LogFailed(http.Request.Method, http.Request.Path, failure);
+        return ApiProblemFactory.Internal().Problem;
     }
+
+    private static ApiProblemException? ExplainRequestFailure(HttpContext http, Exception failure) => failure switch
+    {
+        ApiProblemException known => known,
+        JsonException => ApiProblemFactory.InvalidRequest($"Invalid body for {http.Request.Path}: {FirstSentence(failure.Message)}"),
+        BadHttpRequestException { StatusCode: 413 } => ApiProblemFactory.TooLarge($"The body is larger than the limit of {RequestParser.MostBodyBytes >> 20} MiB."),
+        BadHttpRequestException bad => ApiProblemFactory.Of(bad.StatusCode, "Bad request", "invalid_request", bad.Message),
+        WorkerConnectionException => ApiProblemFactory.WorkerUnreachable(failure.Message),
+        _ => null,
+    };
+
+    private static ApiProblemException? ExplainStoreFailure(Exception failure) => failure switch
+    {
+        RevisionCompactedException => ApiProblemFactory.RevisionGone(failure.Message),
+        StoreConflictException => ApiProblemFactory.Conflict($"{failure.Message} Read the latest version, then retry."),
+        StoreUnavailableException { Trouble: StoreFailureReason.Full } => ApiProblemFactory.StoreFull(failure.Message),
+        StoreUnavailableException => ApiProblemFactory.StoreUnavailable(failure.Message),
+        SecretsLockedException => ApiProblemFactory.SecretsLocked(failure.Message),
+        AuthenticationTagMismatchException => ApiProblemFactory.Refused("The request needs a stored value that cannot be decrypted. Run 'gantry health' to see which."),
+        _ => null,
+    };
 
     // The rest names types and paths within the server.
     private static string FirstSentence(string message)

@@ -182,8 +182,17 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         if (store.Current.FindCertificate(name) is not { } account)
         {
             using var made = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            account = new StoredIngressCertificate(name, IngressCertificateSource.AcmeAccount, _time.GetUtcNow()) { SealedKey = box.Seal(Encoding.ASCII.GetBytes(made.ExportPkcs8PrivateKeyPem())) };
-            await store.UpdateAsync(tx => tx.Put(account), ct);
+            var pem = Encoding.ASCII.GetBytes(made.ExportPkcs8PrivateKeyPem());
+
+            // Encrypted inside the update, so that a key rotation either finds it or comes before it.
+            account = await store.UpdateAsync(
+                tx =>
+                {
+                    var created = new StoredIngressCertificate(name, IngressCertificateSource.AcmeAccount, _time.GetUtcNow()) { SealedKey = box.Seal(pem) };
+                    tx.Put(created);
+                    return created;
+                },
+                ct);
         }
 
         var key = ECDsa.Create();

@@ -21,7 +21,7 @@ internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher box
             return new ObjectChangeOutcome<SecretsLockStatus>.Rejected("Wrong passphrase. Nothing was changed.");
         try
         {
-            EncryptedObjectFinder.Check(store.Current, opened, keys);
+            DecryptionCheck.ThrowIfWrongKeys(store.Current, opened, keys);
         }
         catch (CryptographicException foreign)
         {

@@ -75,6 +75,11 @@ internal sealed class Snapshot
     /// <summary>Oldest first.</summary>
     public IEnumerable<EventSeal> EventSeals => Tables.EventSeals.Values;
 
+    /// <summary>The objects of all kinds that have an encrypted value.</summary>
+    public IEnumerable<IEncryptedObject> EncryptedObjects => ObjectTypeRegistry.FindAll<IEncryptedObject>()
+        .SelectMany(kind => kind.TableIn(Tables).Rows, (_, row) => (IEncryptedObject)row.Value!)
+        .Where(stored => stored.Ciphertext.Length > 0);
+
     internal StateTables Tables { get; }
 
     public Stack? FindStack(string name) => Tables.Stacks.Find(name);

@@ -67,7 +67,7 @@ public sealed record SecretPruneRequest(bool All = false);
 public sealed record SecretPruneResult(string Name, IReadOnlyList<int> Versions, bool IsRemoved);
 
 /// <summary>What a rotation of the data key encrypted again.</summary>
-/// <param name="Values">Versions of secrets and configs, and registry logins.</param>
+/// <param name="Values">Versions of secrets and configs, registry logins, certificate keys and access keys.</param>
 /// <param name="StackRevisions">Revisions of stacks, whose compose files are encrypted.</param>
 public sealed record ReencryptionResult(int Values, int StackRevisions);
 

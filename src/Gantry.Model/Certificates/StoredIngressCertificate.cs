@@ -1,12 +1,14 @@
 using System.Text.Json.Serialization;
 using Gantry.Model.Ingress;
 using Gantry.Model.Json;
+using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Certificates;
 
 /// <summary>A key pair that the cluster uses towards the outside, with its certificate: one for all nodes.</summary>
 /// <param name="Name">Given by a user, or made from the source and the host: <c>auto:app.example.com</c>.</param>
 public sealed record StoredIngressCertificate(string Name, IngressCertificateSource Source, DateTimeOffset UpdatedAt)
+    : IEncryptedObject
 {
     /// <summary>Counts renewals from 1. 0: there is none yet.</summary>
     public int Version { get; init; }
@@ -38,6 +40,13 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
 
     /// <summary>A third of its life is left from here on.</summary>
     public DateTimeOffset RenewAt => ValidUntil - ((ValidUntil - ValidFrom) / 3);
+
+    byte[] IEncryptedObject.Ciphertext => SealedKey;
+
+    string IEncryptedObject.Description => $"the key of the certificate {Name}";
+
+    IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
+        this with { SealedKey = ciphertext };
 }
 
 [JsonConverter(typeof(TolerantEnumConverter<IngressCertificateSource>))]

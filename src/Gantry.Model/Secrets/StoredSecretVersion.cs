@@ -11,6 +11,7 @@ namespace Gantry.Model.Secrets;
 /// <param name="Sealed">The encrypted value.</param>
 /// <param name="Fingerprint">Equal for equal values. Keyed, so that a value cannot be guessed from it.</param>
 public sealed record StoredSecretVersion(SecretKind Kind, string Name, int Version, byte[] Sealed, string Fingerprint, DateTimeOffset CreatedAt, string CreatedBy)
+    : IEncryptedObject
 {
     /// <summary>The stack whose files define it, and with which it is removed; null if it was created by hand.</summary>
     public string? Stack { get; init; }
@@ -19,6 +20,13 @@ public sealed record StoredSecretVersion(SecretKind Kind, string Name, int Versi
     public int? RestoredVersion { get; init; }
 
     public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+
+    byte[] IEncryptedObject.Ciphertext => Sealed;
+
+    string IEncryptedObject.Description => $"version {Version} of the {SecretKindNames.Of(Kind)} {Name}";
+
+    IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
+        this with { Sealed = ciphertext, Fingerprint = fingerprint };
 }
 
 [JsonConverter(typeof(TolerantEnumConverter<SecretKind>))]

@@ -74,12 +74,22 @@ public sealed record StackRevision(
     DateTimeOffset CreatedAt,
     string CreatedBy,
     bool Prune = true)
+    : IEncryptedObject
 {
     /// <summary>The revision that <c>stack rollback</c> has copied into this one. Null: it was deployed from files.</summary>
     public int? RollbackTo { get; init; }
 
     /// <summary>For a rollback: its <c>pre_deploy</c> commands and other one-time jobs run again.</summary>
     public bool RunsJobs { get; init; }
+
+    byte[] IEncryptedObject.Ciphertext => Bundle;
+
+    string IEncryptedObject.Description => $"the files of revision {Number} of stack {Stack}";
+
+    bool IEncryptedObject.IsNeededByTasks => false;
+
+    IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
+        this with { Bundle = ciphertext };
 }
 
 /// <summary>

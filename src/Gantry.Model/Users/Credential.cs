@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Json;
+using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Users;
 
@@ -9,6 +10,7 @@ namespace Gantry.Model.Users;
 /// <param name="User">Name of the user.</param>
 /// <param name="Name">For people: what it is for, or the browser that logged in.</param>
 public sealed record Credential(CredentialId Id, CredentialKind Kind, string User, string Name, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt)
+    : IEncryptedObject
 {
     /// <summary>SHA-256 of the secret.</summary>
     public IReadOnlyList<byte> SecretHash { get; init => field = value ?? []; } = [];
@@ -21,6 +23,15 @@ public sealed record Credential(CredentialId Id, CredentialKind Kind, string Use
 
     /// <summary>Accurate to a few minutes. Null: never used.</summary>
     public DateTimeOffset? LastUsedAt { get; init; }
+
+    byte[] IEncryptedObject.Ciphertext => [.. Secret];
+
+    string IEncryptedObject.Description => $"the access key {Name} of {User}";
+
+    bool IEncryptedObject.IsNeededByTasks => false;
+
+    IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
+        this with { Secret = ciphertext };
 }
 
 [JsonConverter(typeof(TolerantEnumConverter<CredentialKind>))]

@@ -81,7 +81,7 @@ internal static class SecretCommands
     }
 
     private static Command CreateRotateKey(SharedArguments parts) =>
-        new Command("rotate-key", "Encrypt all secrets, configs and registry logins with a new key. Containers keep running").With(parts.Common.DryRun)
+        new Command("rotate-key", "Encrypt all secrets, configs, registry logins, certificate keys and access keys with a new key. Containers keep running").With(parts.Common.DryRun)
             .Does(parts, async (session, ct) =>
             {
                 var rotation = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("data-key", "rotate")), ApiJsonContext.Default.ReencryptionResult, ct);

@@ -46,6 +46,8 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         var box = OpenBox(keys, store.Current);
         if (!box.IsLocked)
             await new RotateDataKeyOperation(store, box, time).FinishAsync(ct);
+        if (new DecryptionCheck(box).FindProblem(store.Current) is { } problem)
+            LogUndecryptable(logs.CreateLogger<ServerRunner>(), problem);
         var authority = ClusterCertificateAuthority.Open(keys, time.GetUtcNow());
         var token = AdminToken.Open(keys);
         RememberToken(token, authority);
@@ -81,7 +83,7 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
             if (keys.HasPassphrase && settings.SecretsPassphrase is null)
                 return DataKeyCipher.Locked();
             var box = keys.HasPassphrase ? keys.FindBox(settings.SecretsPassphrase!) ?? throw new CryptographicException("The passphrase in --secrets-passphrase-file is wrong.") : keys.FindBox();
-            EncryptedObjectFinder.Check(state, box, keys);
+            DecryptionCheck.ThrowIfWrongKeys(state, box, keys);
             box ??= keys.MakeBox();
             if (settings.SecretsPassphrase is { } passphrase && !keys.HasPassphrase)
                 keys.SetPassphrase(box, passphrase);
@@ -130,6 +132,9 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
 
     [LoggerMessage(LogLevel.Error, "The secrets are locked: deploys and new tasks that use secrets wait until you run 'gantry unlock'")]
     private static partial void LogLocked(ILogger log);
+
+    [LoggerMessage(LogLevel.Error, "{Problem}")]
+    private static partial void LogUndecryptable(ILogger log, string problem);
 }
 
 /// <summary>

@@ -151,6 +151,11 @@ internal static class ServerStatusRoutes
     {
         var (facts, state) = (api.System, api.Store.Current);
         var node = facts.NodeId() is { } id ? state.Find(id) : null;
+
+        // Not among the checks of /ready, which anybody may read: the problem names secrets and users.
+        List<ServerSelfCheckResult> checks = [.. await facts.Checks(ct)];
+        if (api.Commands.Decryption.FindProblem(state) is { } problem)
+            checks.Add(new ServerSelfCheckResult("encryption", problem));
         return new ServerStatus(
             facts.Version,
             state.Settings.ClusterId.ToString(),
@@ -159,6 +164,6 @@ internal static class ServerStatusRoutes
             facts.StartedAt,
             node?.Facts.EngineVersion ?? "",
             facts.StoreBackend,
-            await facts.Checks(ct));
+            checks);
     }
 }

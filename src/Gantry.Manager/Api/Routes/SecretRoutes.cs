@@ -26,7 +26,7 @@ internal static class SecretRoutes
         routes.Answer(
             HttpMethods.Post,
             "/v1/data-key/rotate",
-            new RouteMetadata(AccessLevel.Admin, "Encrypts all secrets, configs and registry logins with a new data key. If-Match takes the ETag of /v1/cluster.") { Response = typeof(ReencryptionResult), IsExclusive = true },
+            new RouteMetadata(AccessLevel.Admin, "Encrypts all secrets, configs, registry logins, certificate keys and access keys with a new data key. If-Match takes the ETag of /v1/cluster.") { Response = typeof(ReencryptionResult), IsExclusive = true },
             async request => new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(
                 ChangeResponseMapper.Done(await api.Commands.RotateDataKey.RunAsync(request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted)), ApiJsonContext.Default.ReencryptionResult)));
     }

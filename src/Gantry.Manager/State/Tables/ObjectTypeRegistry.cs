@@ -96,6 +96,9 @@ internal static class ObjectTypeRegistry
 
     private static readonly Dictionary<Type, ObjectTypeDescriptor> ByType = All.ToDictionary(n => n.Type);
 
+    /// <summary>Returns the kinds whose objects are of this type, or implement it.</summary>
+    public static IEnumerable<ObjectTypeDescriptor> FindAll<T>() => All.Where(kind => kind.Type.IsAssignableTo(typeof(T)));
+
     /// <exception cref="StoreOpenException">A newer version wrote it.</exception>
     public static ObjectTypeDescriptor Of(StoredObjectKind kind) => (uint)kind < (uint)ByKind.Length && ByKind[(int)kind] is { } entity
         ? entity

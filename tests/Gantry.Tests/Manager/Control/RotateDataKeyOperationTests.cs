@@ -4,11 +4,13 @@ using Gantry.Manager.Control;
 using Gantry.Manager.Security;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
+using Gantry.Manager.State.Tables;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
+using Gantry.Model.Users;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Control;
@@ -76,12 +78,42 @@ public sealed class RotateDataKeyOperationTests : IDisposable
         Assert.Equal(before, File.ReadAllBytes(DataKey(_folder)));
     }
 
+    [Fact]
+    public async Task A_value_that_cannot_be_decrypted_is_named_and_stops_neither_the_start_nor_a_rotation()
+    {
+        var keys = EncryptionKeyStore.In(_folder.FullName);
+        var cipher = keys.MakeBox();
+        await using var store = await FilledAsync(cipher);
+        var lost = store.Current.Credentials.Single() with { Secret = new DataKeyCipher(new byte[32]).Seal("lost"u8) };
+        await store.UpdateAsync(tx => tx.Put(lost), Ct);
+        var check = new DecryptionCheck(cipher);
+
+        DecryptionCheck.ThrowIfWrongKeys(store.Current, cipher, keys);
+        await new RotateDataKeyOperation(store, cipher, TimeProvider.System).RunAsync(new(null), new Actor("ann"), dryRun: false, Ct);
+
+        Assert.Contains("access key ci of ann", check.FindProblem(store.Current), StringComparison.Ordinal);
+        await store.UpdateAsync(tx => tx.Remove(lost), Ct);
+        Assert.Null(check.FindProblem(store.Current));
+    }
+
+    // A new member that holds bytes fails here until a rotation replaces it, or it is known to need none.
+    [Fact]
+    public void Bytes_in_stored_objects_are_hashes_or_take_part_in_a_rotation()
+    {
+        foreach (var type in ObjectTypeRegistry.FindAll<object>().Select(kind => kind.Type).Except([typeof(EventSeal)]))
+        {
+            var members = type.GetProperties().Count(member =>
+                member.PropertyType.IsAssignableTo(typeof(IEnumerable<byte>)) && !member.Name.EndsWith("Hash", StringComparison.Ordinal));
+            Assert.Equal((type, type.IsAssignableTo(typeof(IEncryptedObject)) ? 1 : 0), (type, members));
+        }
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private static IEnumerable<string> Expected => [.. Enumerable.Range(1, Secrets).Select(i => $"value {i}"), "login", "files"];
+    private static IEnumerable<string> Expected => [.. Enumerable.Range(1, Secrets).Select(i => $"value {i}"), "login", "files", "access key"];
 
     private static IEnumerable<byte[]> Sealed(Snapshot state) =>
-        [.. state.Secrets.Select(s => s.Sealed), .. state.Registries.Select(r => r.Secret), .. state.RevisionsOf("shop").Select(r => r.Bundle)];
+        [.. state.Secrets.Select(s => s.Sealed), .. state.Registries.Select(r => r.Secret), .. state.RevisionsOf("shop").Select(r => r.Bundle), [.. state.Credentials.Single().Secret]];
 
     private static IEnumerable<string> Values(Snapshot state, DataKeyCipher box) => Sealed(state).Select(s => Encoding.UTF8.GetString(box.Open(s)));
 
@@ -103,6 +135,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
             tx =>
             {
                 tx.Put(new StoredRegistryLogin("r.example", "ann", box.Seal("login"u8), now));
+                tx.Put(new Credential(default, CredentialKind.AccessKey, "ann", "ci", now, now) { Secret = box.Seal("access key"u8) });
                 tx.Put(new Stack("shop", 1, 1, now, now, "ann"));
                 tx.Put(new StackRevision("shop", 1, box.Seal("files"u8), [], [], [], now, "ann"));
             },
