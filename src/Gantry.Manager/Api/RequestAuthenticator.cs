@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Api;
 
 /// <summary>
-/// Authenticates requests. On the socket, file permissions decide: root and the group gantry have access. Over the
-/// network, users need a token or the cookie of a session, and nodes their certificate.
+/// Authenticates requests. On the socket, file permissions decide: root and the group gantry have access, and a token limits
+/// it. Over the network, users need a token or the cookie of a session, and nodes their certificate.
 /// </summary>
 internal sealed class RequestAuthenticator(AdminToken token, CredentialOperations credentials, NodeAuthenticator certificates)
 {
@@ -16,7 +16,7 @@ internal sealed class RequestAuthenticator(AdminToken token, CredentialOperation
     /// <exception cref="ApiProblemException">The client's certificate is invalid; the message tells it why.</exception>
     public Caller? Of(HttpContext http)
     {
-        if (http.Connection.LocalIpAddress is null)
+        if (http.Connection.LocalIpAddress is null && http.Request.Headers.Authorization.Count == 0)
             return new Caller("local", AccessLevel.Admin);
         return http.Request.Headers.Authorization.Count > 0 || http.Request.Cookies.ContainsKey(SessionCookie.Name) ? OfUser(http) : OfNode(http);
     }

@@ -201,7 +201,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
             .Append(CultureInfo.InvariantCulture, $"{call.Method} {call.Path} HTTP/1.1\r\nHost: {host}\r\n")
             .Append(CultureInfo.InvariantCulture, $"User-Agent: gantry/{ProductVersion.Text}\r\n")
             .Append(upgrades ? "Connection: Upgrade\r\n" : "Connection: close\r\n");
-        if (target.Token is { } token && address is ApiAddress.Https)
+        if (target.Token is { } token && (address is ApiAddress.Https || target.IsTokenFromEnvironment))
             head.Append("Authorization: ").Append(AuthorizationOf(token, call)).Append("\r\n");
         if (call.Body is { } body)
             head.Append(CultureInfo.InvariantCulture, $"Content-Type: application/json\r\nContent-Length: {body.Length}\r\n");

@@ -4,7 +4,8 @@ namespace Gantry.Client;
 
 /// <summary>
 /// Chooses the server for a command. The first of these that is given: <c>--host</c>, <c>--context</c>,
-/// <c>GANTRY_HOST</c>, <c>GANTRY_CONTEXT</c>, the current context, the default socket.
+/// <c>GANTRY_HOST</c>, <c>GANTRY_CONTEXT</c>, the current context, the default socket. <c>GANTRY_TOKEN</c> replaces the
+/// identity of any of them.
 /// </summary>
 internal static class ApiClientConfigurationResolver
 {
@@ -19,6 +20,8 @@ internal static class ApiClientConfigurationResolver
         }
 
         var target = host is not null ? OfHost(host, variable) : OfContext(context, variable);
+        if (variable("GANTRY_TOKEN") is { Length: > 0 } token)
+            target = target with { Token = token, IsTokenFromEnvironment = true };
         if (target.Token?.Any(c => c is <= ' ' or > '~') == true)
             throw CliException.Usage("The token contains invalid characters.", "Copy the complete token without line breaks. Store it in a context with gantry context add --token-file, or set GANTRY_TOKEN.");
         return target;
@@ -34,10 +37,7 @@ internal static class ApiClientConfigurationResolver
         var file = CliContextFile.Of(variable);
         var known = file.Load().Contexts.FirstOrDefault(c => c.Addresses.Any(a => IsSame(a, address)));
         var named = AuthorityFrom(variable);
-        return new ApiClientConfiguration(
-            [address],
-            variable("GANTRY_TOKEN") is { Length: > 0 } token ? token : known?.Token,
-            named ?? known?.CertificateAuthority)
+        return new ApiClientConfiguration([address], known?.Token, named ?? known?.CertificateAuthority)
         {
             KeepAuthority = named is null ? Keeping(file, known) : null,
         };

@@ -59,7 +59,7 @@ internal static class ApiProblemTranslator
 
     private static string? HintFor(string code) => code switch
     {
-        "unauthorized" => "Log in again with gantry login. With --host, the token in GANTRY_TOKEN is used.",
+        "unauthorized" => "Log in again with gantry login. If GANTRY_TOKEN is set, that token is used instead of the login.",
         "precondition_failed" => "Someone else has made a change in the meantime. Review the plan, then retry.",
         "engine_unavailable" => "Run gantry doctor to see what is wrong with Docker.",
         _ => null,

@@ -36,6 +36,8 @@ internal static class LoginCommands
             var context = new CliContextFileEntry(known?.Name ?? server.Host, known?.Addresses ?? [$"{server}"], made.Text, authority);
             file.Save(contexts.With(context) with { Current = context.Name });
             session.Printer.Line($"Logged in to {server} as {made.Credential.User}. Current context is now {context.Name}.");
+            if (target.IsTokenFromEnvironment)
+                session.Printer.Warning("GANTRY_TOKEN is set, and commands use that token instead of this login.");
             return ExitCode.Ok;
         });
     }

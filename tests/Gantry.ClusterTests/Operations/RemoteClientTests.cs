@@ -109,6 +109,22 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     }
 
     [Fact]
+    public async Task The_token_of_the_environment_counts_instead_of_the_context_and_of_the_socket()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var command = new GantryCommand(_server.Folder) { ["GANTRY_CONFIG"] = _server.ConfigPath };
+        string[] context = ["--context", Context.Name];
+        (await command.RunAsync(ct, ["user", "create", "eve", "--role", "viewer", "--no-password", .. context])).Expect(0);
+        command["GANTRY_TOKEN"] = (await command.RunAsync(ct, ["token", "create", "t", "--user", "eve", .. context])).Expect(0).Output.Trim();
+
+        foreach (var server in (string[][])[context, ["--host", $"unix://{_server.SocketPath}"]])
+        {
+            (await command.RunAsync(ct, ["stack", "ls", .. server])).Expect(0);
+            (await command.RunAsync(ct, ["user", "ls", .. server])).Expect(Unauthorised);
+        }
+    }
+
+    [Fact]
     public async Task A_server_of_another_authority_is_not_trusted()
     {
         var ct = TestContext.Current.CancellationToken;
