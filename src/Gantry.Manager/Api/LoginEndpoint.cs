@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Api.Views;
+using Gantry.Manager.Control;
 using Gantry.Manager.Security;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
@@ -44,7 +45,7 @@ internal sealed class LoginEndpoint(ControlApiDependencies api)
         if (api.Store.Current.FindUser(name) is not { } user || !await Task.Run(() => PasswordHasher.Matches(asked.Current, user.PasswordHash), request.Aborted))
             throw ApiProblemFactory.WrongPassword("Wrong current password.");
         _limits.Succeed(address, name);
-        return ChangeResponseMapper.Done(await api.Commands.Users.StoreAsync(name, new PutUserRequest(Password: asked.New), request.Actor, request.IsDryRun, request.Aborted));
+        return ChangeResponseMapper.Done(await api.Commands.Users.StoreAsync(name, new PutUserRequest(Password: asked.New), new(MustExist: true), request.Actor, request.IsDryRun, request.Aborted));
     }
 
     public async Task LogOutAsync(HttpContext http, CancellationToken ct)
@@ -69,11 +70,10 @@ internal sealed class LoginEndpoint(ControlApiDependencies api)
     private async Task CreateFirstAsync(LoginRequest request, string code, string address, CancellationToken ct)
     {
         if (api.Commands.Credentials.FirstUserCode is not { } expected)
-            throw ApiProblemFactory.Conflict("Users already exist. Log in, or ask an administrator for an account.");
+            throw ApiProblemFactory.Conflict(UserOperations.UsersExist);
         if (!CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(expected)))
             throw ApiProblemFactory.WrongPassword("Wrong code. Run 'gantry ui' on the server to get the correct one.");
-        var admin = new PutUserRequest([new RoleGrant(Role.Admin)], Password: request.Password);
-        ChangeResponseMapper.Done(await api.Commands.Users.StoreAsync(request.User, admin, new Actor(request.User, address), dryRun: false, ct));
+        ChangeResponseMapper.Done(await api.Commands.Users.CreateFirstAsync(request.Password, new Actor(request.User, address), ct));
     }
 }
 

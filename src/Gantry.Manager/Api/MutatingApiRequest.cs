@@ -65,7 +65,9 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         }
     }
 
-    public StackEtagPrecondition StackCondition => new(Seen, MustExist: Http.Request.Headers.IfMatch.ToString() == "*", MustBeNew);
+    public StackEtagPrecondition StackCondition => new(Seen, MustExist, MustBeNew);
+
+    public ExistencePrecondition ExistenceCondition => new(MustExist, MustBeNew);
 
     public ServiceEtagPrecondition ServiceCondition => new(SeenRevision("service"));
 
@@ -81,6 +83,8 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
 
     /// <summary>The ETag in <c>If-Match</c>; null when none was given.</summary>
     private string? Seen => ETagText(Http.Request.Headers.IfMatch.ToString());
+
+    private bool MustExist => Http.Request.Headers.IfMatch.ToString() == "*";
 
     private bool MustBeNew => Http.Request.Headers.IfNoneMatch.ToString() == "*";
 

@@ -129,7 +129,7 @@ internal sealed record SecretEtagPrecondition(string? Seen, bool MustBeNew)
     public string? Refuse(SecretKind kind, string name, StoredSecretVersion? newest)
     {
         if (MustBeNew && newest is not null)
-            return $"The {SecretKindNames.Of(kind)} {name} already exists. Retry without If-None-Match to store a new version.";
+            return $"The {SecretKindNames.Of(kind)} {name} already exists. To store a new version, use 'gantry {SecretKindNames.Of(kind)} set'.";
         return Seen is null || Seen == TagOf(newest) ? null : $"The {SecretKindNames.Of(kind)} {name} has changed since it was read. Read it again, then retry.";
     }
 

@@ -15,8 +15,9 @@ namespace Gantry.Manager.Control;
 /// <summary>Stores a certificate that a user has, its key encrypted, or replaces it. Nodes show it at once.</summary>
 internal sealed partial class StoreCertificateOperation(StateStore store, DataKeyCipher box, TimeProvider time)
 {
-    public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(string name, PutCertificateRequest request, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, name, request, actor), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(
+        string name, PutCertificateRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(tx => precondition.Check("certificate", name, tx.State.FindCertificate(name)) ?? Apply(tx, name, request, actor), dryRun, ct);
 
     private ObjectChangeOutcome<StoredIngressCertificate> Apply(Transaction tx, string name, PutCertificateRequest request, Actor actor)
     {

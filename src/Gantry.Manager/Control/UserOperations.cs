@@ -11,15 +11,33 @@ namespace Gantry.Manager.Control;
 /// <summary>Creates, changes and removes users and groups.</summary>
 internal sealed partial class UserOperations(StateStore store, TimeProvider time)
 {
+    public const string UsersExist = "Users already exist. Log in, or ask an administrator for an account.";
+
+    private static readonly RoleGrant Admin = new(Role.Admin);
+
     /// <summary>Who used to be shown as the server's own callers in events.</summary>
     private static readonly string[] Reserved = ["local", "admin", "gantry"];
 
-    public async ValueTask<ObjectChangeOutcome<User>> StoreAsync(string name, PutUserRequest request, Actor actor, bool dryRun, CancellationToken ct)
+    public ValueTask<ObjectChangeOutcome<User>> StoreAsync(
+        string name, PutUserRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
+        StoreIfAsync(state => precondition.Check("user", name, state.FindUser(name)), name, request, actor, dryRun, ct);
+
+    /// <summary>Creates an administrator, unless there is a user already.</summary>
+    public ValueTask<ObjectChangeOutcome<User>> CreateFirstAsync(string password, Actor actor, CancellationToken ct) => StoreIfAsync(
+        state => state.Users.Any() ? new ObjectChangeOutcome<User>.Rejected(UsersExist) : null,
+        actor.Name,
+        new PutUserRequest([Admin], Password: password),
+        actor,
+        dryRun: false,
+        ct);
+
+    private async ValueTask<ObjectChangeOutcome<User>> StoreIfAsync(
+        Func<Snapshot, ObjectChangeOutcome<User>?> check, string name, PutUserRequest request, Actor actor, bool dryRun, CancellationToken ct)
     {
         if (request.Password is { Length: < PasswordHasher.ShortestPassword })
             return new ObjectChangeOutcome<User>.Rejected($"The password is too short: use at least {PasswordHasher.ShortestPassword} characters.");
         var hash = request.Password is { } password ? await Task.Run(() => PasswordHasher.Of(password), ct) : null;
-        return await store.UpdateAsync(tx => Store(tx, name, request, hash, actor), dryRun, ct);
+        return await store.UpdateAsync(tx => check(tx.State) ?? Store(tx, name, request, hash, actor), dryRun, ct);
     }
 
     private ObjectChangeOutcome<User> Store(Transaction tx, string name, PutUserRequest request, string? hash, Actor actor)
@@ -33,7 +51,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         }
 
         var next = Changed(known, request, hash);
-        if ((RuleProblem(known, request) ?? Problem(state, next)) is { } problem)
+        if (FindProblem(state, known, next, request, actor) is { } problem)
             return new ObjectChangeOutcome<User>.Rejected(problem);
         tx.Put(next);
 
@@ -51,6 +69,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             {
                 if (tx.State.FindUser(name) is not { } user)
                     return new ObjectChangeOutcome<User>.NotFound($"User '{name}' not found. List users with 'gantry user ls'.");
+                if (FindLockout(tx.State, tx.State.Users.Except([user]), tx.State.UserGroups, actor) is { } lockout)
+                    return new ObjectChangeOutcome<User>.Rejected(lockout);
                 Revoke(tx, name, _ => true);
                 tx.Remove(user);
                 tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.UserRemoved, $"{actor} removed user {name}.") { Actor = actor.Name, Address = actor.Address });
@@ -59,17 +79,16 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             dryRun,
             ct);
 
-    public ValueTask<ObjectChangeOutcome<UserGroup>> StoreGroupAsync(string name, PutUserGroupRequest request, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<ObjectChangeOutcome<UserGroup>> StoreGroupAsync(
+        string name, PutUserGroupRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
         store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
             tx =>
             {
-                if (!NamePattern().IsMatch(name))
-                    return new ObjectChangeOutcome<UserGroup>.Rejected($"'{name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ -.");
-                if (request.Roles.Count == 0 || Problem(request.Roles) is not null)
-                    return new ObjectChangeOutcome<UserGroup>.Rejected(Problem(request.Roles) ?? $"Group '{name}' needs at least one role. Set it with --role.");
-                if (RuleProblem(request.AllowRules) is { } problem)
-                    return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
+                if (precondition.Check("group", name, tx.State.FindUserGroup(name)) is { } refusal)
+                    return refusal;
                 var group = new UserGroup(name, request.Roles, tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow()) { AllowRules = [.. request.AllowRules?.Distinct() ?? []] };
+                if (FindProblem(tx.State, group, actor) is { } problem)
+                    return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
                 if (tx.State.FindUserGroup(name) is { } before && Differ(before.Roles, group.Roles))
                     tx.State.Users.Where(u => u.Groups.Contains(name)).ToList().ForEach(member => EndSessions(tx, member.Name));
                 tx.Put(group);
@@ -93,6 +112,27 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             },
             dryRun,
             ct);
+
+    private static string? FindProblem(Snapshot state, User before, User after, PutUserRequest request, Actor actor) =>
+        RuleProblem(before, request)
+        ?? Problem(state, after)
+        ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
+
+    private static string? FindProblem(Snapshot state, UserGroup group, Actor actor) =>
+        !NamePattern().IsMatch(group.Name) ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ -."
+        : group.Roles.Count == 0 ? $"Group '{group.Name}' needs at least one role. Set it with --role."
+        : Problem(group.Roles)
+            ?? RuleProblem(group.AllowRules)
+            ?? FindLockout(state, state.Users, state.UserGroups.Where(other => other.Name != group.Name).Append(group), actor);
+
+    // Callers on the server's socket or with its admin token remain administrators, whatever happens to the users.
+    private static string? FindLockout(Snapshot before, IEnumerable<User> users, IEnumerable<UserGroup> groups, Actor actor) =>
+        !Reserved.Contains(actor.Name) && HasAdmin(before.Users, before.UserGroups) && !HasAdmin(users, groups)
+            ? "After this change no user would have the role admin. Give it to another user first, or run the command on the server."
+            : null;
+
+    private static bool HasAdmin(IEnumerable<User> users, IEnumerable<UserGroup> groups) => users.Any(user =>
+        user.Roles.Contains(Admin) || groups.Any(group => user.Groups.Contains(group.Name) && group.Roles.Contains(Admin)));
 
     private static bool Differ<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) => !before.All(after.Contains) || !after.All(before.Contains);
 

@@ -54,6 +54,15 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         using var answer = await SendAsync(new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) }, ResponseContentRead, CancellationToken.None);
     }
 
+    /// <summary>Creates an object or changes one, but never does the other instead.</summary>
+    /// <inheritdoc cref="GetAsync" path="/exception"/>
+    public async Task PutAsync<TRequest>(string path, TRequest body, JsonTypeInfo<TRequest> type, bool isNew)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Put, path) { Content = JsonContent.Create(body, type) };
+        request.Headers.TryAddWithoutValidation(isNew ? "If-None-Match" : "If-Match", "*");
+        using var answer = await SendAsync(request, ResponseContentRead, CancellationToken.None);
+    }
+
     /// <inheritdoc cref="GetAsync"/>
     public async Task SendAsync(HttpMethod method, string path)
     {

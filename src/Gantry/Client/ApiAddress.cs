@@ -85,4 +85,7 @@ internal sealed record ApiRequest(string Method, string Path, byte[]? Body = nul
         new("PUT", path, JsonSerializer.SerializeToUtf8Bytes(body, type));
 
     public static ApiRequest Delete(string path) => new("DELETE", path);
+
+    /// <summary>Returns a PUT that fails if the object exists already or, for false, if it does not exist yet.</summary>
+    public ApiRequest Expect(bool isNew) => this with { Headers = [.. Headers ?? [], (isNew ? "If-None-Match" : "If-Match", "*")] };
 }

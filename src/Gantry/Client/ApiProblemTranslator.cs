@@ -34,7 +34,7 @@ internal static class ApiProblemTranslator
     }
 
     public static CliException Of(ApiProblem problem) =>
-        new(ExitCodeOf(problem.Code, problem.Status), problem.Detail, HintFor(problem.Code))
+        new(ExitCodeOf(problem.Code, problem.Status), problem.Detail, HintFor(problem))
         {
             Details = [.. (problem.Problems ?? []).SelectMany(p => p.TrimEnd('\n').Split('\n'))],
             Code = problem.Code,
@@ -57,10 +57,13 @@ internal static class ApiProblemTranslator
         },
     };
 
-    private static string? HintFor(string code) => code switch
+    private static string? HintFor(ApiProblem problem) => problem.Code switch
     {
         "unauthorized" => "Log in again with gantry login. If GANTRY_TOKEN is set, that token is used instead of the login.",
-        "precondition_failed" => "Someone else has made a change in the meantime. Review the plan, then retry.",
+
+        // A message that names a command has said what to do.
+        "precondition_failed" when !problem.Detail.Contains("'gantry ", StringComparison.Ordinal) =>
+            "Someone else has made a change in the meantime. Review the plan, then retry.",
         "engine_unavailable" => "Run gantry doctor to see what is wrong with Docker.",
         _ => null,
     };

@@ -9,7 +9,7 @@ namespace Gantry.Commands;
 internal static class CertificateCommands
 {
     public static Command Create(SharedArguments parts) =>
-        new Command("certificate", "Manage the TLS certificates of the ingress").With(CreateStore(parts), CreateLs(parts, "ls"), CreateInspect(parts), CreateRm(parts));
+        new Command("certificate", "Manage the TLS certificates of the ingress").With(CreateStore(parts, isNew: true), CreateStore(parts, isNew: false), CreateLs(parts, "ls"), CreateInspect(parts), CreateRm(parts));
 
     /// <param name="name">The same list is also <c>gantry ingress certs</c>.</param>
     public static Command CreateLs(SharedArguments parts, string name)
@@ -19,16 +19,19 @@ internal static class CertificateCommands
             .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("certificates"), Listing, ct));
     }
 
-    private static Command CreateStore(SharedArguments parts)
+    private static Command CreateStore(SharedArguments parts, bool isNew)
     {
         var name = parts.Certificate();
         var chain = new Option<string>("--cert") { Description = "PEM file with the certificate, followed by its intermediate certificates", HelpName = "FILE", Required = true };
         var key = new Option<string>("--key") { Description = "PEM file with the private key", HelpName = "FILE", Required = true };
-        return new Command("create", "Store a TLS certificate for the ingress, or replace a stored one. Compose files refer to it with 'tls: NAME'").With(name, chain, key, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        var command = isNew
+            ? new Command("create", "Store a TLS certificate for the ingress. Compose files refer to it with 'tls: NAME'")
+            : new Command("update", "Replace a stored TLS certificate, for example after its renewal");
+        return command.With(name, chain, key, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
             var request = new PutCertificateRequest(await ReadAsync("certificate", chain), await ReadAsync("key", key));
             var item = await session.Api.CallAsync(
-                ApiRequest.Put(session.ChangePath("certificates", session.Get(name)), request, ApiJsonContext.Default.PutCertificateRequest), ApiJsonContext.Default.IngressCertificateItem, ct);
+                ApiRequest.Put(session.ChangePath("certificates", session.Get(name)), request, ApiJsonContext.Default.PutCertificateRequest).Expect(isNew), ApiJsonContext.Default.IngressCertificateItem, ct);
             session.Printer.Line($"{item.Name} {(session.IsDryRun ? "would be" : "is")} stored for {(item.Hosts.Count == 0 ? "no host name" : string.Join(", ", (IEnumerable<string?>)item.Hosts))}, valid until {item.ValidUntil:yyyy-MM-dd}.");
             return ExitCode.Ok;
 

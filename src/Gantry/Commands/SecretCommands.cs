@@ -15,7 +15,7 @@ internal static class SecretCommands
 
     /// <summary>The commands that secrets and configs share.</summary>
     public static Command[] SubcommandsOf(SharedArguments parts, SecretKind kind) =>
-        [CreateSet(parts, kind), CreateLs(parts, kind), CreateInspect(parts, kind), CreateRm(parts, kind), .. SecretHistoryCommands.Create(parts, kind)];
+        [CreateSet(parts, kind, isNew: true), CreateSet(parts, kind, isNew: false), CreateLs(parts, kind), CreateInspect(parts, kind), CreateRm(parts, kind), .. SecretHistoryCommands.Create(parts, kind)];
 
     private static ListCommandDefinition<SecretItem> Listing() => new(
         new TableDefinition<SecretItem>(
@@ -37,22 +37,24 @@ internal static class SecretCommands
         ApiJsonContext.Default.ListResponseSecretItem,
         ApiJsonContext.Default.WatchEventSecretItem);
 
-    private static Command CreateSet(SharedArguments parts, SecretKind kind)
+    private static Command CreateSet(SharedArguments parts, SecretKind kind, bool isNew)
     {
         var word = SecretKindNames.Of(kind);
         var name = new Argument<string>("NAME") { Description = $"Name of the {word}" };
         var file = new Argument<string?>("FILE") { Description = "File with the value; - reads standard input (default)", Arity = ArgumentArity.ZeroOrOne };
         var generate = new Option<int?>("--generate") { Description = "Generate a random value with this many letters and digits", HelpName = "LENGTH" };
-        var command = new Command("set", $"Create a {word}, or store a new version of an existing one. Services that use it are updated").With(name, file, parts.Common.DryRun);
-        command.Aliases.Add("create");
+        var command = isNew
+            ? new Command("create", $"Create a {word}. Fails if it exists already")
+            : new Command("set", $"Create a {word}, or store a new version of an existing one. Services that use it are updated");
+        command.With(name, file, parts.Common.DryRun);
         if (kind == SecretKind.Secret)
             command.Add(generate);
         return command.Does(parts, async (session, ct) =>
         {
             var length = kind == SecretKind.Secret ? session.Get(generate) : null;
             var value = length is { } count ? Generated(count) : await ReadAsync(session, session.Get(file), ct);
-            var item = await session.Api.CallAsync(
-                ApiRequest.Put(session.ChangePath($"{word}s", session.Get(name)), new PutSecretRequest(value), ApiJsonContext.Default.PutSecretRequest), ApiJsonContext.Default.SecretItem, ct);
+            var request = ApiRequest.Put(session.ChangePath($"{word}s", session.Get(name)), new PutSecretRequest(value), ApiJsonContext.Default.PutSecretRequest);
+            var item = await session.Api.CallAsync(isNew ? request.Expect(isNew) : request, ApiJsonContext.Default.SecretItem, ct);
             session.Printer.Line($"{item.Name} {(session.IsDryRun ? "would be" : "is")} at version {item.Version}.{SecretHistoryCommands.UsersOf(item)}");
             SecretHistoryCommands.NoteRestarts(session, item);
             SecretHistoryCommands.NoteNextDeploy(session, item);

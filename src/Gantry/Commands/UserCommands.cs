@@ -13,7 +13,7 @@ internal static class UserCommands
         new Command("user", "Manage users and their permissions").With(CreateCreate(parts), CreateUpdate(parts), CreateLs(parts), CreateInspect(parts), CreatePassword(parts), CreateRm(parts));
 
     public static Command CreateGroup(SharedArguments parts) =>
-        new Command("group", "Manage user groups, and the roles that they give their members").With(CreateGroupSet(parts), CreateGroupLs(parts), CreateGroupRm(parts));
+        new Command("group", "Manage user groups, and the roles that they give their members").With(CreateGroupSet(parts, isNew: true), CreateGroupSet(parts, isNew: false), CreateGroupLs(parts), CreateGroupRm(parts));
 
     /// <exception cref="CliException">Not a role; the message lists them.</exception>
     public static IReadOnlyList<RoleGrant> RolesIn(IReadOnlyList<string> texts) =>
@@ -44,7 +44,7 @@ internal static class UserCommands
         {
             var (grants, members) = (RolesIn(session.All(roles)), session.All(groups));
             var password = session.Get(noPassword) ? null : await PasswordAsync(session, session.Get(passwordStdin), ct);
-            var item = await StoreAsync(session, session.Get(name), new PutUserRequest(grants, members, password, session.All(allow)), ct);
+            var item = await StoreAsync(session, session.Get(name), new PutUserRequest(grants, members, password, session.All(allow)), isNew: true, ct);
             session.Printer.Line(session.IsDryRun ? $"Would create {item.Name}." : item.Name);
             return ExitCode.Ok;
         });
@@ -69,7 +69,7 @@ internal static class UserCommands
                 session.IsGiven(allowRemove) ? session.All(allowRemove) : null);
             if (request == new PutUserRequest())
                 throw CliException.Usage("Nothing to change.", "Use --role, --group, --allow-add, --allow-rm or --password.");
-            var item = await StoreAsync(session, session.Get(name), request, ct);
+            var item = await StoreAsync(session, session.Get(name), request, isNew: false, ct);
             session.Printer.Line(session.IsDryRun ? $"Would change {item.Name}." : item.Name);
             return ExitCode.Ok;
         });
@@ -106,15 +106,16 @@ internal static class UserCommands
     private static Command CreateRm(SharedArguments parts, Argument<string[]> names, string kind, string description) =>
         new Command("rm", description).With(names, parts.Common.DryRun).Does(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, kind, session.Get(names), name => $"Would remove {name}.", ct));
 
-    private static Command CreateGroupSet(SharedArguments parts)
+    private static Command CreateGroupSet(SharedArguments parts, bool isNew)
     {
         var name = parts.Group();
         var roles = Role("Role that the group gives its members: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated");
         var allow = Allow("--allow", "the members");
-        return new Command("create", "Create a user group. If it exists, replace its roles and the privileged settings that its members may deploy").With(name, roles, allow, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        var command = isNew ? new Command("create", "Create a user group") : new Command("update", "Replace all roles and allow rules of a user group");
+        return command.With(name, roles, allow, parts.Common.DryRun).Does(parts, async (session, ct) =>
         {
             var item = await session.Api.CallAsync(
-                ApiRequest.Put(session.ChangePath("groups", session.Get(name)), new PutUserGroupRequest(RolesIn(session.All(roles)), session.All(allow)), ApiJsonContext.Default.PutUserGroupRequest), ApiJsonContext.Default.UserGroupItem, ct);
+                ApiRequest.Put(session.ChangePath("groups", session.Get(name)), new PutUserGroupRequest(RolesIn(session.All(roles)), session.All(allow)), ApiJsonContext.Default.PutUserGroupRequest).Expect(isNew), ApiJsonContext.Default.UserGroupItem, ct);
             session.Printer.Line(session.IsDryRun ? $"Would store {item.Name}." : item.Name);
             return ExitCode.Ok;
         });
@@ -123,8 +124,8 @@ internal static class UserCommands
     private static Command CreateGroupLs(SharedArguments parts) => SharedArguments.List("List user groups").Shows(parts, canWatch: true)
         .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("groups"), Groups, ct));
 
-    private static Task<UserItem> StoreAsync(CommandContext session, string name, PutUserRequest request, CancellationToken ct) =>
-        session.Api.CallAsync(ApiRequest.Put(session.ChangePath("users", name), request, ApiJsonContext.Default.PutUserRequest), ApiJsonContext.Default.UserItem, ct);
+    private static Task<UserItem> StoreAsync(CommandContext session, string name, PutUserRequest request, bool isNew, CancellationToken ct) =>
+        session.Api.CallAsync(ApiRequest.Put(session.ChangePath("users", name), request, ApiJsonContext.Default.PutUserRequest).Expect(isNew), ApiJsonContext.Default.UserItem, ct);
 
     private static async Task<string> PasswordAsync(CommandContext session, bool fromInput, CancellationToken ct)
     {

@@ -124,6 +124,22 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         }
     }
 
+    [Theory]
+    [InlineData("user create twice --no-password --role viewer", "user update twice --role deployer")]
+    [InlineData("group create twice --role viewer", "group update twice --role deployer")]
+    [InlineData("secret create twice", "secret set twice")]
+    [InlineData("config create twice", "config set twice")]
+    public async Task A_create_never_replaces_what_exists(string create, string update)
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var command = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}", Input = "a value" };
+
+        (await command.RunAsync(ct, create.Split(' '))).Expect(0);
+
+        (await command.RunAsync(ct, create.Split(' '))).Expect(Output.ExitCode.Conflict);
+        (await command.RunAsync(ct, update.Split(' '))).Expect(0);
+    }
+
     [Fact]
     public async Task A_server_of_another_authority_is_not_trusted()
     {

@@ -21,11 +21,11 @@ internal static class IngressApiRoutes
         routes.Answer(
             HttpMethods.Put,
             "/v1/certificates/{name}",
-            new RouteMetadata(AccessLevel.Admin, "Stores a TLS certificate with its private key, or replaces a stored one.") { Request = typeof(PutCertificateRequest), Response = typeof(IngressCertificateItem) },
+            new RouteMetadata(AccessLevel.Admin, "Stores a TLS certificate with its private key, or replaces a stored one. With If-Match: *, it must exist.") { Headers = ApiRouteTable.CreationHeaders, Request = typeof(PutCertificateRequest), Response = typeof(IngressCertificateItem) },
             async request =>
             {
                 request.RefuseCondition("A certificate");
-                return Json(await api.Commands.StoreCertificate.RunAsync(request.Http.RouteText("name"), request.Read<PutCertificateRequest>(), request.Actor, request.IsDryRun, request.Aborted));
+                return Json(await api.Commands.StoreCertificate.RunAsync(request.Http.RouteText("name"), request.Read<PutCertificateRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted));
             });
         routes.Answer(
             HttpMethods.Delete,

@@ -22,13 +22,13 @@ internal static class UserRoutes
         routes.Answer(
             HttpMethods.Put,
             "/v1/users/{user}",
-            new RouteMetadata(AccessLevel.Admin, "Creates a user, or changes the roles, groups, allow rules or password of an existing one.") { Request = typeof(PutUserRequest), Response = typeof(UserItem) },
-            async request => Json(request, "A user", await api.Commands.Users.StoreAsync(Name(request, "user"), request.Read<PutUserRequest>(), request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.Of, ApiJsonContext.Default.UserItem));
+            new RouteMetadata(AccessLevel.Admin, "Creates a user, or changes the roles, groups, allow rules or password of an existing one. With If-Match: *, it must exist.") { Headers = ApiRouteTable.CreationHeaders, Request = typeof(PutUserRequest), Response = typeof(UserItem) },
+            request => ChangeAsync(request, "A user", () => api.Commands.Users.StoreAsync(Name(request, "user"), request.Read<PutUserRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.Of, ApiJsonContext.Default.UserItem));
         routes.Answer(
             HttpMethods.Delete,
             "/v1/users/{user}",
             new RouteMetadata(AccessLevel.Admin, "Removes a user and all their sessions, tokens and keys.") { Response = typeof(UserItem) },
-            async request => Json(request, "A user", await api.Commands.Users.RemoveAsync(Name(request, "user"), request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.Of, ApiJsonContext.Default.UserItem));
+            request => ChangeAsync(request, "A user", () => api.Commands.Users.RemoveAsync(Name(request, "user"), request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.Of, ApiJsonContext.Default.UserItem));
         routes.Read(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
@@ -46,13 +46,13 @@ internal static class UserRoutes
         routes.Answer(
             HttpMethods.Put,
             "/v1/groups/{group}",
-            new RouteMetadata(AccessLevel.Admin, "Creates a group, or changes its roles and allow rules.") { Request = typeof(PutUserGroupRequest), Response = typeof(UserGroupItem) },
-            async request => Json(request, "A group", await api.Commands.Users.StoreGroupAsync(Name(request, "group"), request.Read<PutUserGroupRequest>(), request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.Of(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
+            new RouteMetadata(AccessLevel.Admin, "Creates a group, or changes its roles and allow rules. With If-Match: *, it must exist.") { Headers = ApiRouteTable.CreationHeaders, Request = typeof(PutUserGroupRequest), Response = typeof(UserGroupItem) },
+            request => ChangeAsync(request, "A group", () => api.Commands.Users.StoreGroupAsync(Name(request, "group"), request.Read<PutUserGroupRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.Of(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
         routes.Answer(
             HttpMethods.Delete,
             "/v1/groups/{group}",
             new RouteMetadata(AccessLevel.Admin, "Removes a user group. Fails if it still has users.") { Response = typeof(UserGroupItem) },
-            async request => Json(request, "A group", await api.Commands.Users.RemoveGroupAsync(Name(request, "group"), request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.Of(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
+            request => ChangeAsync(request, "A group", () => api.Commands.Users.RemoveGroupAsync(Name(request, "group"), request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.Of(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
     }
 
     private static IReadOnlyList<UserRoleItem> Roles(HttpContext http, ControlApiDependencies api) =>
@@ -63,10 +63,11 @@ internal static class UserRoutes
     private static UserItem Find(Snapshot state, string name) =>
         state.FindUser(name) is { } user ? UserItemMapper.Of(user) : throw ApiProblemFactory.NotFound($"User '{name}' not found. List users with 'gantry user ls'.");
 
-    private static ApiResponse Json<T, TItem>(MutatingApiRequest request, string thing, ObjectChangeOutcome<T> outcome, Func<T, TItem> view, JsonTypeInfo<TItem> type)
+    private static async Task<ApiResponse> ChangeAsync<T, TItem>(
+        MutatingApiRequest request, string thing, Func<ValueTask<ObjectChangeOutcome<T>>> change, Func<T, TItem> view, JsonTypeInfo<TItem> type)
     {
         request.RefuseCondition(thing);
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(view(ChangeResponseMapper.Done(outcome)), type));
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(view(ChangeResponseMapper.Done(await change())), type));
     }
 
     private static WatchableList<UserItem> Users() => new(

@@ -99,7 +99,7 @@ public sealed class CredentialOperationsTests
     private static async Task<(CredentialOperations Credentials, EncodedCredential Text)> WithTokenAsync(StateStore store, TimeProvider? time = null)
     {
         var credentials = new CredentialOperations(store, new DataKeyCipher(new byte[32]), IdGenerator.Seeded(2), time ?? TimeProvider.System);
-        await new UserOperations(store, time ?? TimeProvider.System).StoreAsync("ann", new PutUserRequest([new RoleGrant(Role.Viewer)]), new Actor("local"), dryRun: false, Ct);
+        await new UserOperations(store, time ?? TimeProvider.System).StoreAsync("ann", new PutUserRequest([new RoleGrant(Role.Viewer)]), default, new Actor("local"), dryRun: false, Ct);
         var made = await credentials.CreateAsync("ann", new CreateCredentialRequest(CredentialKind.Token, "laptop"), new Actor("local"), dryRun: false, Ct);
         return (credentials, Assert.IsType<ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded>(made).Item.Item2);
     }
