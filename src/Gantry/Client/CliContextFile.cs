@@ -50,7 +50,15 @@ internal sealed class CliContextFile(string path)
             if (System.IO.Path.GetDirectoryName(path) is { Length: > 0 } folder && !Directory.Exists(folder))
                 Directory.CreateDirectory(folder, OwnerOnly);
 
-            DurableFile.Write(path, Encoding.UTF8.GetBytes(CliContextFileSerializer.Write(contexts)));
+            var content = Encoding.UTF8.GetBytes(CliContextFileSerializer.Write(contexts));
+            if (OutputFile.FindReplaceable(path) is { } target)
+            {
+                DurableFile.Write(target, content);
+                return;
+            }
+
+            using var stream = OutputFile.Open(path, FileMode.Create, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            stream.Write(content);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -113,6 +113,8 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
         try
         {
             file = new FileStream(place, new FileStreamOptions { Options = FileOptions.SequentialScan });
+            if (!file.CanSeek)
+                return file;
             await VolumeArchiveChecksum.VerifyAsync(file, Stream.Null, ct);
             file.Position = 0;
             return file;
@@ -128,25 +130,13 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
 
     private async Task WriteFileAsync(Func<Stream, Task> write, CancellationToken ct)
     {
-        var partial = place + ".partial";
         try
         {
-            await using (var file = new FileStream(partial, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = OwnerOnly }))
-            {
-                await write(file);
-                await file.FlushAsync(ct);
-                RandomAccess.FlushToDisk(file.SafeFileHandle);
-            }
-
-            File.Move(partial, place, overwrite: true);
+            await OutputFile.WriteAsync(place, OwnerOnly, write, ct);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CliException(ExitCode.Error, $"Cannot write {place}: {failure.Message}", cause: failure);
-        }
-        finally
-        {
-            File.Delete(partial);
         }
     }
 }

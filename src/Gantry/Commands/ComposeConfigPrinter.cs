@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using Gantry.Client;
 using Gantry.Compose;
 using Gantry.Model.Secrets;
@@ -94,7 +95,8 @@ internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfig
     {
         try
         {
-            await File.WriteAllTextAsync(Path.GetFullPath(file, session.Environment.WorkingDirectory), text, ct);
+            var path = Path.GetFullPath(file, session.Environment.WorkingDirectory);
+            await OutputFile.WriteAsync(path, mode: null, stream => stream.WriteAsync(Encoding.UTF8.GetBytes(text), ct).AsTask(), ct);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

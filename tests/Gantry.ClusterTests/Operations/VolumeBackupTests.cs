@@ -36,6 +36,28 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
     }
 
     [Fact]
+    public async Task A_backup_goes_through_a_pipe_or_a_link_and_replaces_neither()
+    {
+        await WithVolumeAsync(async () =>
+        {
+            var (pipe, link, file) = (GetPath("pipe"), GetPath("link"), GetPath("file"));
+            await HostTool.RunAsync(Ct, "mkfifo", pipe);
+            await File.WriteAllTextAsync(file, "an earlier backup", Ct);
+            File.CreateSymbolicLink(link, file);
+
+            await GantryAsync(0, "volume", "backup", _volume, link);
+            Assert.Equal(file, new FileInfo(link).LinkTarget);
+            await Task.WhenAll(GantryAsync(0, "volume", "backup", _volume, pipe), HostTool.RunAsync(Ct, "cp", pipe, file));
+            await Task.WhenAll(GantryAsync(0, "volume", "restore", _volume, pipe, "--yes"), HostTool.RunAsync(Ct, "cp", file, pipe));
+
+            await HostTool.RunAsync(Ct, "test", "-p", pipe);
+            await GantryAsync(1, "volume", "backup", _volume, _server.Folder);
+        });
+
+        string GetPath(string name) => Path.Combine(_server.Folder, $"{_volume}.{name}");
+    }
+
+    [Fact]
     public async Task An_empty_volume_is_restored_as_empty()
     {
         await WithVolumeAsync(async () =>
