@@ -4,7 +4,6 @@ using Gantry.Manager.Api;
 using Gantry.Manager.Control;
 using Gantry.Manager.Security;
 using Gantry.Manager.State;
-using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -144,6 +143,6 @@ public sealed class SimultaneousOperationTests : IDisposable
         await api.JoinNode.JoinAsync(new JoinRequest(GetTokenId(token), "secret", NodeRole.Worker, signingRequest, hostname, "192.0.2.1"), Ct);
     }
 
-    private static async Task DeployAsync(ControlOperations api, string stack, string service, string topLevel = "") => await api.Deploy.RunAsync(
+    private static async Task DeployAsync(ControlOperations api, string stack, string service, string topLevel = "") => await api.DeployStack.RunAsync(
         stack, ApiRig.Compose($"services: {{web: {{image: web, {service}}}}}\n{topLevel}"), StackEtagPrecondition.None, new Caller("ann", AccessLevel.Admin), false, Ct);
 }
