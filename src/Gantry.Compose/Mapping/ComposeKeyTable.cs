@@ -162,6 +162,7 @@ internal static class SupportedComposeKeys
         GantryExtensionMapper.Table,
         CronPolicyMapper.Table,
         IngressRouteMapper.Table,
+        IngressRouteMapper.ForwardAuth,
         IngressRouteMapper.Headers,
         IngressRouteMapper.Health,
         IngressRouteMapper.Replace,

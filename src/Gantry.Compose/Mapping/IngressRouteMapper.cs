@@ -49,6 +49,14 @@ internal static class IngressRouteMapper
             ["path"] = static (d, v) => d.Value = d.Value with { Path = v.Word() ?? d.Value.Path },
         });
 
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ForwardAuthPolicy>> ForwardAuth = new(
+        "services.*.x-gantry.ingress[].forward_auth",
+        new Dictionary<string, Action<ImmutableRecordBuilder<ForwardAuthPolicy>, YamlValue>>
+        {
+            ["address"] = static (d, v) => d.Value = d.Value with { Address = v.Word() ?? "" },
+            ["copy_headers"] = static (d, v) => d.Value = d.Value with { CopyHeaders = [.. v.Words()] },
+        });
+
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> Timeouts = new(
         "services.*.x-gantry.ingress[].timeouts",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
@@ -63,7 +71,10 @@ internal static class IngressRouteMapper
         {
             ["allow"] = static (d, v) => d.Value = d.Value with { Allow = [.. Ranges(v)] },
             ["basic_auth"] = static (d, v) => d.Value = d.Value with { BasicAuth = v.Word() },
+            ["compress"] = static (d, v) => d.Value = d.Value with { Compresses = v.Bool() ?? false },
+            ["cors_origins"] = static (d, v) => d.Value = d.Value with { CorsOrigins = [.. v.Words()] },
             ["deny"] = static (d, v) => d.Value = d.Value with { Deny = [.. Ranges(v)] },
+            ["forward_auth"] = static (d, v) => d.Value = d.Value with { ForwardAuth = ReadForwardAuth(v) },
             ["headers"] = static (d, v) => Headers.Read(v, d),
             ["health"] = static (d, v) => d.Value = d.Value with { Health = HealthOf(v) },
             ["host"] = static (d, v) => d.Value = d.Value with { Hosts = [.. d.Value.Hosts, .. Hosts(v)] },
@@ -103,8 +114,8 @@ internal static class IngressRouteMapper
     /// <param name="labels">Of the service and its containers; what they say counts if there is no <c>x-gantry.ingress</c>.</param>
     public static IReadOnlyList<IngressRoute> Complete(ServiceDeclaration service, IReadOnlyList<PublishedPort> published, IReadOnlyDictionary<string, string> labels)
     {
-        var ports = published.Where(p => p.Protocol == "tcp").Select(p => p.Target).Concat(service.Container.Expose.Select(ContainerPort.Exposed).OfType<ContainerPort>().Where(p => !p.Protocol.Equals("udp", StringComparison.OrdinalIgnoreCase)).Select(p => p.Port)).Distinct().ToList();
-        var routes = service.Ingress.Count > 0 ? service.Ingress : [.. new IngressLabelMapper(service, labels, hasOnePort: ports.Count == 1).Routes().Select(route => (route, service.Value))];
+        var ports = GetPorts(published, service.Container);
+        var routes = service.Ingress.Count > 0 ? service.Ingress : [.. new IngressLabelMapper(service, labels).ReadRoutes().Select(route => (route, service.Value))];
         foreach (var (_, value) in routes.Where(r => r.Route is { Port: 0, RedirectTo: null } && ports.Count != 1))
         {
             var found = ports.Count == 0 ? "the service exposes no port" : $"the service has several ports: {string.Join(" and ", ports)}";
@@ -137,11 +148,30 @@ internal static class IngressRouteMapper
 
     public static bool IsPath(string text) => text.StartsWith('/') && !text.Any(c => char.IsControl(c) || c is ' ' or '?' or '#' or '*');
 
+    public static bool IsHeader(string name, string value) => name.Length > 0 && !value.Any(char.IsControl)
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || "!#$%&'*+-.^_`|~".Contains(c, StringComparison.Ordinal));
+
+    /// <summary>Returns the TCP ports of a container that its service publishes or exposes.</summary>
+    public static List<int> GetPorts(IEnumerable<PublishedPort> published, ContainerSpec container) =>
+    [
+        .. published.Where(p => p.Protocol == "tcp").Select(p => p.Target).Union(container.Expose.Select(ContainerPort.Exposed)
+            .OfType<ContainerPort>().Where(p => !p.Protocol.Equals("udp", StringComparison.OrdinalIgnoreCase)).Select(p => p.Port)),
+    ];
+
+    private static ForwardAuthPolicy ReadForwardAuth(YamlValue value)
+    {
+        var draft = new ImmutableRecordBuilder<ForwardAuthPolicy>(new ForwardAuthPolicy(""));
+        ForwardAuth.Read(value, draft);
+        if (!ForwardAuthPolicy.IsAddress(draft.Value.Address))
+            value.Error("bad_url", $"{value.Path}.address must be a URL without a user name.", "For example http://authelia:9091/api/authz/forward-auth.");
+        return draft.Value;
+    }
+
     private static IEnumerable<string> Paths(YamlValue value)
     {
         foreach (var word in value.Words())
         {
-            if (IsPath(word))
+            if (IsPath(word.EndsWith('*') ? word[..^1] : word))
                 yield return word;
             else
                 value.Error("bad_path", $"{value.Path} must be a path prefix that starts with '/', but it is {ComposeProblemCollector.Quote(word)}.", "For example /api, which also matches /api/users.");
@@ -175,7 +205,7 @@ internal static class IngressRouteMapper
         var headers = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var (name, text) in value.Texts())
         {
-            if (name.All(c => char.IsAsciiLetterOrDigit(c) || "!#$%&'*+-.^_`|~".Contains(c, StringComparison.Ordinal)) && !text.Any(char.IsControl))
+            if (IsHeader(name, text))
                 headers[name] = text;
             else
                 value.Error("bad_header", $"{value.Path} has an invalid HTTP header: {ComposeProblemCollector.Quote(name)}.", "Use a name such as X-Frame-Options and a value without line breaks.");

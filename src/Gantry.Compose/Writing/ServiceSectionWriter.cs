@@ -246,6 +246,9 @@ internal static class IngressRouteWriter
     private static JsonObject Guarded(JsonObject tree, IngressRoute route, StackSpec stack) => tree
         .Add("allow", route.Allow.Count > 0, () => Texts(route.Allow))
         .Add("basic_auth", route.BasicAuth is not null, () => Text(stack.Secrets.Any(s => s.Name == route.BasicAuth) ? SecretKey(route.BasicAuth!, stack) : route.BasicAuth!))
+        .Add("compress", route.Compresses, () => true)
+        .Add("cors_origins", route.CorsOrigins.Count > 0, () => Texts(route.CorsOrigins))
+        .Add("forward_auth", route.ForwardAuth is not null, () => new JsonObject { ["address"] = Text(route.ForwardAuth!.Address), ["copy_headers"] = Texts(route.ForwardAuth.CopyHeaders) })
         .Add("deny", route.Deny.Count > 0, () => Texts(route.Deny))
         .Add("maintenance", route.Maintenance is not null, () => Text(route.Maintenance!))
         .Add("max_body_size", route.MaxBodyBytes > 0, () => Bytes(route.MaxBodyBytes))

@@ -9,8 +9,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Gantry.Ingress.Forwarding;
 
 /// <summary>
-/// Writes a line for each request in the combined log format, which most tools read, followed by the service and the
-/// milliseconds. A disk that is too slow loses lines and does not delay answers.
+/// Writes a line for each request in the combined log format, which most tools read, followed by the service, the
+/// milliseconds and what has failed. A disk that is too slow loses lines and does not delay answers.
 /// </summary>
 /// <param name="path">When it is full, it becomes <c>PATH.1</c>.</param>
 internal sealed class AccessLog(string path, TimeProvider time)
@@ -25,13 +25,22 @@ internal sealed class AccessLog(string path, TimeProvider time)
 
     private readonly Channel<string> _lines = Channel.CreateBounded<string>(new BoundedChannelOptions(MostWaiting) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
+    /// <summary>Adds to the line of a request what the ingress could not do, and why.</summary>
+    public static void NoteFailure(HttpContext http, string what, Exception? cause)
+    {
+        for (; cause is not null; cause = cause.InnerException)
+            what += what.Contains(cause.Message, StringComparison.Ordinal) ? "" : $": {cause.Message.TrimEnd('.')}";
+        http.Features.Set(new Failure(what));
+    }
+
     public void Write(HttpContext http, string service, TimeSpan elapsed)
     {
         var request = http.Request;
         var target = http.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
+        var failure = http.Features.Get<Failure>() is { } noted ? $" \"{Plain(noted.Reason)}\"" : "";
         _lines.Writer.TryWrite(string.Create(
             CultureInfo.InvariantCulture,
-            $"{ClientAddress.Of(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Plain(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Plain(request.Headers.Referer.ToString())}\" \"{Plain(request.Headers.UserAgent.ToString())}\" {Plain(request.Host.Value ?? "-")} {service} {(long)elapsed.TotalMilliseconds}\n"));
+            $"{ClientAddress.Of(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Plain(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Plain(request.Headers.Referer.ToString())}\" \"{Plain(request.Headers.UserAgent.ToString())}\" {Plain(request.Headers.Host.ToString())} {service} {(long)elapsed.TotalMilliseconds}{failure}\n"));
     }
 
     /// <summary>Writes to the file until it is cancelled, and then what is left.</summary>
@@ -67,4 +76,6 @@ internal sealed class AccessLog(string path, TimeProvider time)
     // A client must not be able to write lines of its own.
     private static string Plain(string text) =>
         text.Length == 0 ? "-" : text.AsSpan().ContainsAny(Misleading) ? string.Concat(text.Select(c => Misleading.Contains(c) ? '?' : c)) : text;
+
+    private sealed record Failure(string Reason);
 }

@@ -27,22 +27,20 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         if (upstream.IsEmpty)
             return new DirectResponse(StatusCodes.Status503ServiceUnavailable, $"Service {upstream.Service} has no ready task.");
 
-        var repeatable = await RepeatableBodyAsync(http.Request, http.RequestAborted);
-        var before = route.Rule.IsSticky ? http.Request.Cookies[RequestTransform.CookieOf(upstream)] : null;
+        var isRepeatable = TryMakeRepeatable(http.Request);
+        var before = route.Rule.IsSticky ? http.Request.Cookies[RequestTransform.GetCookieName(upstream)] : null;
         var tried = new List<Destination>();
         while (upstream.Choose(ClientAddress.Of(http), before, tried) is { } destination)
         {
             tried.Add(destination);
             if (!destination.TryBegin())
                 continue;
-            if (repeatable is { Length: > 0 })
-                http.Request.Body = new MemoryStream(repeatable, writable: false);
             var failure = await TrySendAsync(http, route, destination);
             if (failure == Failure.None || http.Response.HasStarted || http.RequestAborted.IsCancellationRequested)
                 return null;
             if (RefusalFor(failure, http.Response.StatusCode, route) is { } refusal)
                 return refusal;
-            if (repeatable is null && failure != Failure.Unsent)
+            if (!isRepeatable && failure != Failure.Unsent)
                 break;
 
             // The forwarder leaves its own verdict there, and refuses to go on after it.
@@ -54,6 +52,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
 
     private async Task<Failure> TrySendAsync(HttpContext http, ServiceRoute route, Destination destination)
     {
+        (http.Request.Body as ReplayableBody)?.Rewind();
         var limit = route.Rule.ResponseTimeout;
         using var late = limit > TimeSpan.Zero ? new CancellationTokenSource(limit, time) : null;
         using var any = late is null ? null : CancellationTokenSource.CreateLinkedTokenSource(destination.Ended, late.Token);
@@ -68,6 +67,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
                 return Failure.None;
             }
 
+            AccessLog.NoteFailure(http, $"{destination.Prefix}: {error}", http.GetForwarderErrorFeature()?.Exception);
             if (late is { IsCancellationRequested: true })
                 return Failure.Late;
             if (error is ForwarderError.RequestBodyClient)
@@ -94,7 +94,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
 
     private static ForwarderRequestConfig SettingsOf(HttpRequest request, IngressRoute rule)
     {
-        var isH2c = rule.IsH2c || request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) is true;
+        var isH2c = rule.IsH2c || IsGrpc(request);
         return !isH2c && rule.IdleTimeout == TimeSpan.Zero ? Settings : Settings with
         {
             ActivityTimeout = rule.IdleTimeout > TimeSpan.Zero ? rule.IdleTimeout : LongestSilence,
@@ -103,19 +103,20 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         };
     }
 
-    /// <summary>A request is repeated only if it means the same the second time, and if all of it is still here.</summary>
-    /// <returns>Its body, which may be empty. Null: it must not be repeated.</returns>
-    private static async ValueTask<byte[]?> RepeatableBodyAsync(HttpRequest request, CancellationToken ct)
+    // Not gRPC-Web, which browsers send to servers of any HTTP version.
+    private static bool IsGrpc(HttpRequest request) => request.ContentType is { } type && !HttpProtocol.IsHttp11(request.Protocol)
+        && type.Split(['+', ';'], StringSplitOptions.TrimEntries)[0].Equals("application/grpc", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>A request is repeated only if it means the same the second time, and if its body is small enough to keep.</summary>
+    /// <returns>False if it must not be repeated.</returns>
+    private static bool TryMakeRepeatable(HttpRequest request)
     {
         if (!Repeatable.Contains(request.Method))
-            return null;
-        if (request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
-            return [];
+            return false;
         if (request.ContentLength is not (> 0 and <= LongestKeptBody and var length))
-            return null;
-        var body = new byte[length];
-        await request.Body.ReadExactlyAsync(body, ct);
-        return body;
+            return request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false };
+        request.Body = new ReplayableBody(request.Body, (int)length);
+        return true;
     }
 
     private enum Failure

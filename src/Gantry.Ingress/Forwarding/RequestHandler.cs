@@ -15,6 +15,8 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
     /// <summary>How long requests wait for a paused service: as long as most clients do.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
 
+    private readonly ForwardAuthCheck _auth = new(time);
+    private readonly Lazy<ResponseCompressor> _compressor = new(() => new ResponseCompressor());
     private volatile ActiveConfiguration _current = new(IngressRouteTable.Empty, IngressConfig.None);
 
     /// <summary>Requests that have begun go on with the table that they began with.</summary>
@@ -50,11 +52,37 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         var path = request.Path.Value ?? "/";
         if (path.StartsWith(ChallengePath, StringComparison.Ordinal) && _current.Config.Challenges.FirstOrDefault(c => c.Token == path[ChallengePath.Length..]) is { } challenge)
             return (new DirectResponse(StatusCodes.Status200OK, challenge.Answer), "-");
-        if (await FindAsync(request.Host.Host, path, http.RequestAborted) is not { } route)
+        if (await FindAsync(GetHostName(request), path, http.RequestAborted) is not { } route)
             return (new DirectResponse(StatusCodes.Status404NotFound, "No service is configured for this host and path."), "-");
         var refusal = route.Upstream.IsPaused ? new DirectResponse(StatusCodes.Status503ServiceUnavailable, $"Service {route.Upstream.Service} is paused.", "Retry-After", "10")
-            : RedirectOf(request, route.Rule) ?? await route.Gate.RefuseAsync(http) ?? await forwarder.SendAsync(http, route);
+            : RedirectOf(request, route.Rule) ?? RejectAmbiguousPath(http, route) ?? await route.Gate.RefuseAsync(http) ?? await PassAsync(http, route);
         return (refusal, route.Upstream.Service);
+    }
+
+    // HttpRequest.Host would decode an international name, which routes have in its ASCII form.
+    private static string GetHostName(HttpRequest request) => new HostString(request.Headers.Host.ToString()).Host;
+
+    // The task gets the path as it was sent, and must not take it for one that another route protects.
+    private DirectResponse? RejectAmbiguousPath(HttpContext http, ServiceRoute route) =>
+        RequestTarget.FromRequest(http) is { IsAmbiguous: true } target
+        && target.GetInterpretations().Select(path => _current.Table.Find(GetHostName(http.Request), path))
+            .Any(other => other is not null && other.Prefix != route.Prefix && other.Gate != route.Gate && other.Rule.RestrictsAccess())
+            ? new DirectResponse(StatusCodes.Status400BadRequest, "The path is ambiguous: it can also be read as that of a protected route.")
+            : null;
+
+    private Task<DirectResponse?> PassAsync(HttpContext http, ServiceRoute route)
+    {
+        if (route.Rule.CorsOrigins.Count > 0 && HttpMethods.IsOptions(http.Request.Method) && http.Request.Headers.AccessControlRequestMethod.Count > 0)
+        {
+            RouteHeaders.ApplyToResponse(http, route.Rule);
+            return Task.FromResult<DirectResponse?>(null);
+        }
+
+        RouteHeaders.SetForwarded(http, route);
+        return route.Rule.ForwardAuth is { } policy ? _auth.RunAsync(http, route, policy, ForwardAsync) : ForwardAsync();
+
+        Task<DirectResponse?> ForwardAsync() =>
+            route.Rule.Compresses ? _compressor.Value.RunAsync(http, () => forwarder.SendAsync(http, route)) : forwarder.SendAsync(http, route);
     }
 
     /// <summary>Waits while the service is paused, up to a bound.</summary>
@@ -76,13 +104,13 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
     private DirectResponse? RedirectOf(HttpRequest request, IngressRoute rule)
     {
         if (rule is { Tls: not null, AllowsHttp: false } && !request.IsHttps && _current.Config.HttpsPort is > 0 and var port)
-            return Redirect(StatusCodes.Status308PermanentRedirect, $"https://{request.Host.Host}{(port == StandardHttpsPort ? "" : $":{port}")}{Target()}");
+            return Redirect(StatusCodes.Status308PermanentRedirect, $"https://{GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{Target()}");
         if (rule.RedirectTo is not { } to)
             return null;
         var hasPath = to.IndexOf('/', to.IndexOf("://", StringComparison.Ordinal) + 3) >= 0;
         return Redirect(rule.IsPermanent ? StatusCodes.Status308PermanentRedirect : StatusCodes.Status307TemporaryRedirect, hasPath ? to : to + Target());
 
-        string Target() => $"{request.PathBase}{request.Path}{request.QueryString}";
+        string Target() => $"{RequestTarget.FromRequest(request.HttpContext)}";
     }
 
     private static DirectResponse Redirect(int status, string location) => new(status, "Redirecting to the address in the Location header.", "Location", location);
@@ -94,7 +122,7 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         http.Response.ContentType = "text/plain; charset=utf-8";
         http.Response.Headers.CacheControl = "no-store";
         if (refusal.Header is { } header)
-            http.Response.Headers[header] = refusal.Value;
+            http.Response.Headers[header] = RouteHeaders.ToWireText(refusal.Value ?? "");
         var body = Encoding.UTF8.GetBytes(refusal.Text + (refusal.Status == StatusCodes.Status200OK ? "" : "\n"));
         http.Response.ContentLength = body.Length;
         if (!HttpMethods.IsHead(http.Request.Method))

@@ -1,117 +1,88 @@
-using System.Buffers;
-using System.Text.RegularExpressions;
+using System.Net;
 using Gantry.Ingress.Routing;
-using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
+using Microsoft.Net.Http.Headers;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Gantry.Ingress.Forwarding;
 
-/// <summary>
-/// What a task gets to see of a request, and a client of the answer. Tasks see the client's own <c>Host</c>, and where the request
-/// came from. Clients could claim anything there, so that what they sent is dropped.
-/// </summary>
+/// <summary>Passes a request to a task, and its response to the client, with no other changes than the route asks for.</summary>
 /// <param name="late">Cancelled when the task has not begun its answer in time; null: it may take as long as it wants.</param>
 internal sealed class RequestTransform(ServiceRoute route, Destination destination, CancellationTokenSource? late) : HttpTransformer
 {
-    private const string Forwarded = "Forwarded";
-    private const string Prefix = "X-Forwarded-";
-    private const string RealAddress = "X-Real-IP";
-
-    /// <summary>Patterns come from those who deploy, paths from anybody.</summary>
-    private static readonly TimeSpan MatchesWithin = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>RFC 3986, 3.3. Others, such as a backslash, would be read in another way later.</summary>
-    private static readonly SearchValues<char> PathCharacters = SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~%!$&'()*+,;=:@/");
+    private static readonly UriCreationOptions Verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     /// <summary>The cookie by which a client stays with a task: of each service its own, since several may share a host.</summary>
-    public static string CookieOf(Upstream upstream) => $"gantry_{upstream.Service}";
+    public static string GetCookieName(Upstream upstream) => $"gantry_{upstream.Service}";
 
-    public override async ValueTask TransformRequestAsync(HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
+    public override async ValueTask TransformRequestAsync(
+        HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
     {
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
-        var request = httpContext.Request;
-        if (AsWritten(httpContext) is { } path)
-            proxyRequest.RequestUri = new Uri($"{destinationPrefix.TrimEnd('/')}{path}{request.QueryString}");
-        else if (route.Rule.StripsPrefix || route.Rule.Replace is not null)
-            proxyRequest.RequestUri = RequestUtilities.MakeDestinationAddress(destinationPrefix, PathOf(request.Path), request.QueryString);
+        var target = RequestTarget.FromRequest(httpContext).Rewrite(route);
+        proxyRequest.RequestUri = new Uri(string.Concat(destinationPrefix, target.Path.AsSpan(1), target.Query), in Verbatim);
 
-        var headers = proxyRequest.Headers;
-        foreach (var (name, _) in request.Headers)
+        var headers = httpContext.Request.Headers;
+        if (headers.UpgradeInsecureRequests.Count > 0)
+            SetHeader(proxyRequest, HeaderNames.UpgradeInsecureRequests, headers.UpgradeInsecureRequests);
+        if (IsUpgrade(httpContext) && !route.Rule.IsH2c)
         {
-            if (name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) || name.Equals(Forwarded, StringComparison.OrdinalIgnoreCase))
-                headers.Remove(name);
+            SetHeader(proxyRequest, HeaderNames.Connection, HeaderNames.Upgrade);
+            SetHeader(proxyRequest, HeaderNames.Upgrade, headers.Upgrade);
         }
 
-        var (host, client) = (request.Host.Value ?? "", $"{ClientAddress.Of(httpContext)}");
-        headers.Host = host;
-        headers.Remove(RealAddress);
-        headers.TryAddWithoutValidation(RealAddress, client);
-        headers.TryAddWithoutValidation($"{Prefix}For", client);
-        headers.TryAddWithoutValidation($"{Prefix}Host", host);
-        headers.TryAddWithoutValidation($"{Prefix}Proto", request.Scheme);
-        if (route.Rule.StripsPrefix && route.Prefix.Length > 0)
-            headers.TryAddWithoutValidation($"{Prefix}Prefix", route.Prefix);
         foreach (var (name, value) in route.Rule.RequestHeaders)
         {
-            headers.Remove(name);
-            if (value.Length > 0)
-                headers.TryAddWithoutValidation(name, value);
+            if (route.Rule.ForwardAuth?.CopyHeaders.Contains(name, StringComparer.OrdinalIgnoreCase) is not true)
+                SetHeader(proxyRequest, name, RouteHeaders.ToWireText(value));
         }
     }
 
-    public override async ValueTask<bool> TransformResponseAsync(HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
+    public override async ValueTask<bool> TransformResponseAsync(
+        HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
     {
         late?.CancelAfter(Timeout.InfiniteTimeSpan);
         var isCopied = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
-        foreach (var (name, value) in route.Rule.ResponseHeaders)
+        if (proxyResponse is null)
+            return isCopied;
+
+        // YARP takes it for the proxy's own business (findings/yarp-drops-end-to-end-headers.sh).
+        if (proxyResponse.Headers.NonValidated.TryGetValues(HeaderNames.StrictTransportSecurity, out var policy))
+            httpContext.Response.Headers.StrictTransportSecurity = policy.ToArray();
+        RouteHeaders.ApplyToResponse(httpContext, route.Rule);
+        if (route.Rule.IsSticky && GetCookieName(route.Upstream) is var cookie && httpContext.Request.Cookies[cookie] != destination.Id)
         {
-            if (value.Length > 0)
-                httpContext.Response.Headers[name] = value;
-            else
-                httpContext.Response.Headers.Remove(name);
+            var options = new CookieOptions { HttpOnly = true, SameSite = Microsoft.AspNetCore.Http.SameSiteMode.Lax, Secure = httpContext.Request.IsHttps };
+            httpContext.Response.Cookies.Append(cookie, destination.Id, options);
         }
 
-        if (route.Rule.IsSticky && httpContext.Request.Cookies[CookieOf(route.Upstream)] != destination.Id)
-            httpContext.Response.Cookies.Append(CookieOf(route.Upstream), destination.Id, new CookieOptions { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = httpContext.Request.IsHttps });
+        // YARP would hold the headers back until the first byte of the body, which an event stream may send much later.
+        if (IsStream(httpContext, proxyResponse))
+            await httpContext.Response.Body.FlushAsync(cancellationToken);
         return isCopied;
     }
 
-    /// <summary>
-    /// The path as the client encoded it. The server decodes everything but <c>%2F</c>, and encoding that again would make it <c>%252F</c>.
-    /// </summary>
-    /// <returns>Null if it has nothing encoded, or leads elsewhere than the path that the route was chosen by.</returns>
-    private string? AsWritten(HttpContext http)
-    {
-        var target = http.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
-        if (!target.Contains('%', StringComparison.Ordinal) || route.Rule.Replace is not null)
-            return null;
-        var path = target.Split('?')[0];
-        var isSame = !path.AsSpan().ContainsAnyExcept(PathCharacters) && path.StartsWith($"{route.Prefix}/", StringComparison.Ordinal)
-            && Uri.UnescapeDataString(path) == Uri.UnescapeDataString(http.Request.Path.Value ?? "");
-        return !isSame ? null : route.Rule.StripsPrefix ? path[route.Prefix.Length..] : path;
-    }
+    // YARP itself asks only for WebSocket and SPDY. Requests over h2c would no longer pass the checks of their routes.
+    private static bool IsUpgrade(HttpContext http) => http.Request.Headers.Upgrade is { Count: > 0 } protocols
+        && http.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true }
+        && !protocols.ToString().Contains("h2", StringComparison.OrdinalIgnoreCase);
 
-    private PathString PathOf(PathString path)
-    {
-        var text = path.Value ?? "/";
-        if (route.Rule.StripsPrefix)
-            text = text[route.Prefix.Length..];
-        if (route.Rule.Replace is { } replace)
-            text = Replaced(text.Length == 0 ? "/" : text, replace);
-        return text.StartsWith('/') ? text : $"/{text}";
-    }
+    // A gRPC status among the headers must arrive together with the end of the stream.
+    private static bool IsStream(HttpContext http, HttpResponseMessage response) =>
+        http.Response.ContentLength is null && response.StatusCode == HttpStatusCode.OK
+        && !HttpMethods.IsConnect(http.Request.Method) && response.RequestMessage?.Method != HttpMethod.Connect
+        && http.Response.Headers.GrpcStatus.Count == 0;
 
-    private static string Replaced(string path, PathRewriteRule replace)
+    /// <param name="values">Empty removes the header.</param>
+    private static void SetHeader(HttpRequestMessage request, string name, StringValues values)
     {
-        try
-        {
-            return Regex.Replace(path, replace.Pattern, replace.With, RegexOptions.None, MatchesWithin);
-        }
-        catch (RegexMatchTimeoutException)
-        {
-            return path;
-        }
+        if (request.Headers.NonValidated.Contains(name))
+            request.Headers.Remove(name);
+        else if (request.Content?.Headers.NonValidated.Contains(name) is true)
+            request.Content.Headers.Remove(name);
+        if (!StringValues.IsNullOrEmpty(values) && !request.Headers.TryAddWithoutValidation(name, values.ToString()))
+            request.Content?.Headers.TryAddWithoutValidation(name, values.ToString());
     }
 }

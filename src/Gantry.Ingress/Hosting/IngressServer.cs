@@ -34,6 +34,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     private readonly IngressRouteTableBuilder _tables = new(TaskDrain, time);
     private readonly CertificateTable _certificates = new();
     private readonly ServiceRequestCounters _counters = new();
+    private readonly PublicListenerOptions _listeners = new();
     private RequestHandler? _handler;
     private IngressStatus _status = new("", IngressStatus.ProgramOf(Environment.ProcessPath ?? ""));
 
@@ -75,7 +76,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
 
     private void ListenPublic(KestrelServerOptions kestrel)
     {
-        SetLimits(kestrel.Limits);
+        _listeners.Configure(kestrel);
         if (sockets.Http is { } plain)
             kestrel.ListenHandle(plain);
         if (sockets.Https is { } secure)
@@ -98,7 +99,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         var application = Application(
             kestrel =>
             {
-                SetLimits(kestrel.Limits);
+                _listeners.Configure(kestrel);
                 kestrel.Listen(address, listen =>
                 {
                     listen.Protocols = HttpProtocols.Http3;
@@ -108,17 +109,6 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
             builder => builder.WebHost.UseQuic().UseKestrelHttpsConfiguration());
         application.Run(_handler!.AnswerAsync);
         return application;
-    }
-
-    private static void SetLimits(KestrelServerLimits limits)
-    {
-        limits.MaxRequestBodySize = null;
-
-        // The rest is for connections to tasks: a process without any files left can answer nobody.
-        limits.MaxConcurrentConnections = NativeMethods.RaiseOpenFiles() / 4 * 3;
-
-        // A browser that pauses a download reads nothing for a while.
-        limits.MinResponseDataRate = new MinDataRate(bytesPerSecond: 1, gracePeriod: TimeSpan.FromMinutes(1));
     }
 
     private WebApplication Application(Action<KestrelServerOptions> listen, Action<WebApplicationBuilder> configure)
@@ -176,6 +166,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         await _applying.WaitAsync(ct);
         try
         {
+            _listeners.Use(next.Limits ?? IngressLimits.Default);
             _certificates.Use(next.Certificates, next.Challenges);
             _handler!.Use(_tables.Build(next), next);
             _status = _status with { Config = IngressStatus.HashOf(config) };
@@ -207,15 +198,15 @@ internal sealed class CertificateTable
     /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
     public TlsHandshakeCallbackOptions Handshakes => new()
     {
-        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(_proofs.TryGetValue(context.ClientHelloInfo.ServerName, out var proof) && TlsAlpnChallengeCertificate.IsAskedBy(context.Connection)
+        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(_proofs.TryGetValue(GetServerName(context), out var proof) && TlsAlpnChallengeCertificate.IsAskedBy(context.Connection)
             ? proof.Options
-            : OptionsFor(context.ClientHelloInfo.ServerName, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11])),
+            : OptionsFor(GetServerName(context), [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11])),
     };
 
     /// <summary>The same for HTTP/3, over which no ACME server asks.</summary>
     public TlsHandshakeCallbackOptions QuicHandshakes => new()
     {
-        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(OptionsFor(context.ClientHelloInfo.ServerName, [SslApplicationProtocol.Http3])),
+        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(OptionsFor(GetServerName(context), [SslApplicationProtocol.Http3])),
     };
 
     /// <summary>Certificates that cannot be read are left out; the manager checks them before it stores them.</summary>
@@ -233,6 +224,9 @@ internal sealed class CertificateTable
 
         _byHost = next;
     }
+
+    // .NET decodes an international name, which certificates have in its ASCII form.
+    private static string GetServerName(TlsHandshakeCallbackContext context) => new HostString(context.ClientHelloInfo.ServerName).ToUriComponent();
 
     private SslServerAuthenticationOptions OptionsFor(string host, List<SslApplicationProtocol> protocols) => new()
     {

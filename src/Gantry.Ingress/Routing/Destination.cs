@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -12,6 +13,9 @@ namespace Gantry.Ingress.Routing;
 /// </summary>
 internal sealed class Destination : IDisposable
 {
+    /// <summary>The default of Go's HTTP client, and so of Caddy and Traefik.</summary>
+    private const int MaxResponseHeaderKibibytes = 10 << 10;
+
     /// <summary>Long enough for one lost packet. A container that is gone does not refuse connections: nobody answers.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
@@ -32,16 +36,9 @@ internal sealed class Destination : IDisposable
         Ended = _ended.Token;
         Prefix = $"http://{NetworkSubnetCalculator.JoinHostPort(address, port)}/";
         Id = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(Prefix)).AsSpan(0, 8));
-        Client = new HttpMessageInvoker(new SocketsHttpHandler
-        {
-            UseProxy = false,
-            UseCookies = false,
-            AllowAutoRedirect = false,
-            AutomaticDecompression = DecompressionMethods.None,
-            EnableMultipleHttp2Connections = true,
-            ActivityHeadersPropagator = null,
-            ConnectCallback = ConnectAsync,
-        });
+        var handler = CreateHandler();
+        handler.ConnectCallback = ConnectAsync;
+        Client = new HttpMessageInvoker(new UnbufferedUploadHandler(handler));
     }
 
     /// <summary><c>http://10.128.0.2:8080/</c></summary>
@@ -58,6 +55,21 @@ internal sealed class Destination : IDisposable
     public int Requests => Volatile.Read(ref _uses) - 1;
 
     public bool IsFailing => Volatile.Read(ref _failedAt) is var at && at != 0 && _time.GetElapsedTime(at) < AvoidedFor;
+
+    /// <summary>Creates a handler that adds nothing to requests, and changes nothing in responses.</summary>
+    [SuppressMessage("Usage", "CA2262", Justification = "The value is in kibibytes.")]
+    public static SocketsHttpHandler CreateHandler() => new()
+    {
+        UseProxy = false,
+        UseCookies = false,
+        AllowAutoRedirect = false,
+        AutomaticDecompression = DecompressionMethods.None,
+        EnableMultipleHttp2Connections = true,
+        ActivityHeadersPropagator = null,
+        MaxResponseHeadersLength = MaxResponseHeaderKibibytes,
+        RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+        ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+    };
 
     public void MarkFailing() => Volatile.Write(ref _failedAt, _time.GetTimestamp());
 
@@ -114,7 +126,7 @@ internal sealed class Destination : IDisposable
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
             await socket.ConnectAsync(context.DnsEndPoint, either.Token);
-            return new NetworkStream(socket, ownsSocket: true);
+            return new EarlyResponseStream(socket);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

@@ -53,13 +53,20 @@ internal sealed class IngressRouteTable
     }
 
     private static PathPrefixRoute[] EntriesOf(IEnumerable<ServiceRoute> routes) =>
-        [.. routes.SelectMany(r => r.Rule.Paths.DefaultIfEmpty("/"), (route, path) => new PathPrefixRoute(path.TrimEnd('/'), route with { Prefix = path.TrimEnd('/') })).OrderByDescending(e => e.Prefix.Length)];
+    [
+        .. from route in routes
+           from path in route.Rule.Paths.DefaultIfEmpty("/")
+           let prefix = IngressRoute.ToPrefix(path)
+           orderby prefix.Length descending
+           select new PathPrefixRoute(prefix, IsOpenEnded: path == $"{prefix}*", route with { Prefix = prefix }),
+    ];
 
     /// <param name="Prefix">Without a slash at the end: empty for every path.</param>
-    private sealed record PathPrefixRoute(string Prefix, ServiceRoute Route)
+    /// <param name="IsOpenEnded">The prefix may end within a segment.</param>
+    private sealed record PathPrefixRoute(string Prefix, bool IsOpenEnded, ServiceRoute Route)
     {
         public bool Holds(string path) =>
-            path.StartsWith(Prefix, StringComparison.Ordinal) && (path.Length == Prefix.Length || path[Prefix.Length] == '/');
+            path.StartsWith(Prefix, StringComparison.Ordinal) && (IsOpenEnded || path.Length == Prefix.Length || path[Prefix.Length] == '/');
     }
 }
 
@@ -68,6 +75,9 @@ internal sealed record ServiceRoute(IngressRoute Rule, Upstream Upstream, RouteA
 {
     /// <summary>The part of the path that matched, without a slash at the end.</summary>
     public string Prefix { get; init; } = "";
+
+    /// <summary>The tasks that <see cref="IngressRoute.ForwardAuth"/> asks; null if it names no service.</summary>
+    public Upstream? AuthUpstream { get; init; }
 }
 
 /// <summary>
@@ -96,7 +106,10 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
         IEnumerable<ServiceRoute> RoutesOf(IngressBackendService service) =>
             from route in service.Routes
             let tasks = service.Backends.Select(address => Of(address, service.PortOf(address, route))).ToList()
-            select new ServiceRoute(route, new Upstream(service.FullName, tasks) { Policy = route.Policy, IsPaused = service.IsPaused, Checks = ChecksOf(route, tasks, checks) }, GateOf(service, route));
+            select new ServiceRoute(route, new Upstream(service.FullName, tasks) { Policy = route.Policy, IsPaused = service.IsPaused, Checks = ChecksOf(route, tasks, checks) }, GateOf(service, route))
+            {
+                AuthUpstream = FindAuthUpstream(config, service, route, Of),
+            };
 
         Destination Of(string address, int port)
         {
@@ -121,6 +134,15 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
             destination.Dispose();
         foreach (var gate in _gates.Values)
             gate.Dispose();
+    }
+
+    private static Upstream? FindAuthUpstream(
+        IngressConfig config, IngressBackendService service, IngressRoute route, Func<string, int, Destination> getDestination)
+    {
+        if (route.ForwardAuth is not { } policy || policy.GetServiceName() is not { } name)
+            return null;
+        var addresses = config.Services.Where(other => other.FullName == service.AuthServices?.GetValueOrDefault(name)).SelectMany(other => other.Backends);
+        return new Upstream(name, [.. addresses.Select(address => getDestination(address, new Uri(policy.Address).Port))]);
     }
 
     private List<DestinationHealthCheck>? ChecksOf(IngressRoute route, List<Destination> tasks, Dictionary<(Destination, HealthCheckRequest), DestinationHealthCheck> before)

@@ -47,6 +47,7 @@ internal sealed class NodeIngressConfigs
             {
                 IsPaused = s.IsIngressPaused,
                 EarlierPorts = EarlierPortsOf(s, endpoints),
+                AuthServices = GetAuthServices(s),
             }),
         ],
     };
@@ -80,7 +81,15 @@ internal sealed class NodeIngressConfigs
     }
 
     private static List<Service> RoutedIn(Snapshot state) =>
-        [.. state.Services.Where(s => s is { IsRemoved: false, Spec.Ingress.Count: > 0 }).OrderBy(s => s.FullName, StringComparer.Ordinal)];
+    [
+        .. state.Services.Where(s => s is { IsRemoved: false, Spec.Ingress.Count: > 0 })
+            .SelectMany(s => AuthServiceResolver.Resolve(state.Services, s).Select(auth => auth.Service).Append(s))
+            .DistinctBy(s => s.Id).OrderBy(s => s.FullName, StringComparer.Ordinal),
+    ];
+
+    private Dictionary<string, string>? GetAuthServices(Service service) => service.Spec.Ingress.Any(route => route.ForwardAuth is not null)
+        ? AuthServiceResolver.Resolve(_state.Services, service).ToDictionary(auth => auth.Name, auth => auth.Service.FullName)
+        : null;
 
     private bool IsOn(NodeId node) => _input.Services.Count > 0 && !_input.NodesWithout.Contains(node);
 

@@ -23,6 +23,9 @@ public sealed record IngressConfig(IReadOnlyList<IngressBackendService> Services
 
     /// <summary>Set by the worker: addresses of proxies in front of the ingress, CIDR. Only they may say for whom they ask.</summary>
     public IReadOnlyList<string> TrustedProxies { get; init => field = value ?? []; } = [];
+
+    /// <summary>Set by the worker. Null: <see cref="IngressLimits.Default"/>.</summary>
+    public IngressLimits? Limits { get; init; }
 }
 
 /// <summary>A service with routes, and the addresses at which the node reaches its tasks.</summary>
@@ -36,6 +39,9 @@ public sealed record IngressBackendService(string Stack, string Service, IReadOn
 
     /// <summary>During an update that changes the port of a route: the ports of the old tasks, by <see cref="KeyOf"/>. Null: there are none.</summary>
     public IReadOnlyDictionary<string, int>? EarlierPorts { get; init; }
+
+    /// <summary>The full names of the services that its <see cref="ForwardAuthPolicy"/>s ask, by the name in their address. Null: none.</summary>
+    public IReadOnlyDictionary<string, string>? AuthServices { get; init; }
 
     public static string KeyOf(string backend, IngressRoute route) => $"{backend} {route.Claims.First()}";
 

@@ -17,7 +17,10 @@ public sealed record IngressRoute(int Port)
     /// </summary>
     public IReadOnlyList<string> Hosts { get; init => field = value ?? []; } = [];
 
-    /// <summary>Whole segments at the beginning of the path: <c>/api</c> stands for <c>/api</c> and <c>/api/users</c>. Empty: every path.</summary>
+    /// <summary>
+    /// Whole segments at the beginning of the path: <c>/api</c> stands for <c>/api</c> and <c>/api/users</c>, and <c>/api*</c> also
+    /// for <c>/api.php</c>. Empty: every path.
+    /// </summary>
     public IReadOnlyList<string> Paths { get; init => field = value ?? []; } = [];
 
     /// <summary><see cref="IngressTlsKeywords"/>, or the name of a certificate. Null: plain HTTP only.</summary>
@@ -48,6 +51,15 @@ public sealed record IngressRoute(int Port)
 
     /// <summary>Full name of a secret with lines as written by <c>htpasswd</c>. Null: no password.</summary>
     public string? BasicAuth { get; init; }
+
+    /// <summary>Null: no other service is asked whether a request may pass.</summary>
+    public ForwardAuthPolicy? ForwardAuth { get; init; }
+
+    /// <summary>Origins whose pages may read the responses, or <c>*</c>. Empty: the service handles CORS itself.</summary>
+    public IReadOnlyList<string> CorsOrigins { get; init => field = value ?? []; } = [];
+
+    /// <summary>Text responses are compressed for clients that accept it.</summary>
+    public bool Compresses { get; init; }
 
     /// <summary>CIDR. Empty: every address.</summary>
     public IReadOnlyList<string> Allow { get; init => field = value ?? []; } = [];
@@ -85,7 +97,13 @@ public sealed record IngressRoute(int Port)
     public IEnumerable<string> Claims =>
         from host in Hosts.DefaultIfEmpty("*")
         from path in Paths.DefaultIfEmpty("/")
-        select $"{host}{(path.Length > 1 ? path.TrimEnd('/') : path)}";
+        select $"{host}{(ToPrefix(path) is { Length: > 0 } prefix ? prefix : "/")}";
+
+    /// <summary>Returns one of <see cref="Paths"/> without a star or slash at its end; empty for every path.</summary>
+    public static string ToPrefix(string path) => path.TrimEnd('*').TrimEnd('/');
+
+    /// <summary>Whether the route keeps some clients out.</summary>
+    public bool RestrictsAccess() => BasicAuth is not null || ForwardAuth is not null || Allow.Count + Deny.Count > 0;
 }
 
 /// <summary>Words for <see cref="IngressRoute.Tls"/> that are not names of certificates.</summary>

@@ -141,7 +141,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         }
 
         var httpsPort = PublisherOf(settings.Https, wanted) is null ? settings.Https?.Port ?? 0 : 0;
-        var (config, missing) = await secrets.CompleteAsync(wanted with { HttpsPort = httpsPort, TrustedProxies = settings.TrustedProxies }, ct);
+        var (config, missing) = await secrets.CompleteAsync(wanted with { HttpsPort = httpsPort, TrustedProxies = settings.TrustedProxies, Limits = settings.Limits }, ct);
         if (missing is not null && missing != _missing)
             LogMissing(missing);
         _missing = missing;
@@ -280,6 +280,8 @@ internal sealed record IngressListenerSettings(IPEndPoint? Http, IPEndPoint? Htt
 {
     /// <summary>CIDR.</summary>
     public IReadOnlyList<string> TrustedProxies { get; init; } = [];
+
+    public IngressLimits Limits { get; init; } = IngressLimits.Default;
 
     public bool IsOn => Http is not null || Https is not null;
 

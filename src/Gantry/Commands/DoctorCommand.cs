@@ -49,7 +49,8 @@ internal sealed class DoctorOptions
     // All settings that a server's or worker's file may have; doctor ignores most of them.
     private static readonly string[] FileNames =
         ["data-dir", "engine", "dns-listen", "advertise", "name", "socket", "api-listen", "ui-listen", "telemetry-listen", "tls-san", "join", "token", "mesh-port",
-            "ingress-listen", "ingress-tls-listen", "ingress-trusted-proxies", "acme-directory", "acme-email", "acme-ca", "secrets-passphrase-file"];
+            "ingress-listen", "ingress-tls-listen", "ingress-trusted-proxies", "ingress-max-header-bytes", "ingress-header-timeout", "ingress-keepalive-timeout",
+            "acme-directory", "acme-email", "acme-ca", "secrets-passphrase-file"];
 
     private readonly Option<string?> _dataDir = ServerAndWorkerOptions.Text("--data-dir", "Data directory of the server or worker (default /var/lib/gantry)", "DIR");
     private readonly Option<string?> _engine = ServerAndWorkerOptions.Text("--engine", "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)", "unix://PATH");

@@ -27,9 +27,11 @@ internal sealed class ServerAndWorkerOptions
 
     private readonly Option<string?> _ingressProxies = Text("--ingress-trusted-proxies", "IP addresses or ranges of proxies in front of the ingress whose X-Forwarded-For and X-Forwarded-Proto headers are trusted (default: none)", "CIDR[,CIDR]");
 
+    private readonly IngressLimitOptions _ingressLimits = new();
+
     public IEnumerable<string> Names => All.Select(NameOf);
 
-    private IEnumerable<Option<string?>> All => [_dataDir, _engine, _dns, _ingress, _ingressTls, _ingressProxies, _advertise, _name, _meshPort];
+    private IEnumerable<Option<string?>> All => [_dataDir, _engine, _dns, _ingress, _ingressTls, _ingressProxies, .. _ingressLimits.All, _advertise, _name, _meshPort];
 
     public static Option<string?> Text(string name, string description, string value) => new(name) { Description = description, HelpName = value };
 
@@ -58,6 +60,7 @@ internal sealed class ServerAndWorkerOptions
             Listener(values, _ingressTls, "GANTRY_INGRESS_TLS_LISTEN", $"[::]:{HttpsPort}"))
         {
             TrustedProxies = [.. Ranges(values.Value(_ingressProxies, "GANTRY_INGRESS_TRUSTED_PROXIES", ""))],
+            Limits = _ingressLimits.Read(values),
         },
     };
 

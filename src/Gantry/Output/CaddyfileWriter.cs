@@ -35,7 +35,7 @@ internal static class CaddyfileWriter
         var options = item.Options;
         text.Append(Indent).Append($"# {item.Service}\n");
         if (path.Length > 0)
-            text.Append(Indent).Append($"@{NameOf(path)} path {path} {path}/*\n");
+            text.Append(Indent).Append($"@{NameOf(path)} path {path} {path}{(options.Paths.Contains($"{path}*") ? "" : "/")}*\n");
         text.Append(Indent).Append(path.Length > 0 ? $"handle @{NameOf(path)} {{\n" : "handle {\n");
         foreach (var line in Inside(item, options, path))
             text.Append(Indent).Append(Indent).Append(line).Append('\n');
@@ -44,12 +44,14 @@ internal static class CaddyfileWriter
 
     private static IEnumerable<string> Inside(IngressRouteItem item, IngressRoute options, string path)
     {
-        foreach (var (key, isSet) in new[] { ("allow or deny", options.Allow.Count + options.Deny.Count > 0), ("basic_auth", options.BasicAuth is not null), ("health", options.Health is not null), ("rate_limit", options.RateLimit is not null), ("replace", options.Replace is not null) })
+        foreach (var (key, isSet) in new[] { ("allow or deny", options.Allow.Count + options.Deny.Count > 0), ("cors_origins", options.CorsOrigins.Count > 0), ("forward_auth", options.ForwardAuth is not null), ("basic_auth", options.BasicAuth is not null), ("health", options.Health is not null), ("rate_limit", options.RateLimit is not null), ("replace", options.Replace is not null) })
         {
             if (isSet)
                 yield return $"# Not exported: {key}";
         }
 
+        if (options.Compresses)
+            yield return "encode gzip";
         if (options.MaxBodyBytes > 0)
             yield return $"request_body {{ max_size {options.MaxBodyBytes} }}".Replace("{ ", "{\n\t\t\t", StringComparison.Ordinal).Replace(" }", "\n\t\t}", StringComparison.Ordinal);
         foreach (var (name, value) in options.ResponseHeaders)
@@ -61,6 +63,8 @@ internal static class CaddyfileWriter
 
     private static string AnswerOf(IngressRouteItem item, IngressRoute options)
     {
+        if (options.Deny.Contains("0.0.0.0/0"))
+            return "respond 403";
         if (options.Maintenance is { } text)
             return $"respond {Quoted(text)} 503";
         if (options.RedirectTo is { } to)

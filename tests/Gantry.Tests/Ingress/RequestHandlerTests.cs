@@ -123,7 +123,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     [InlineData("/api/%25/%E2%82%AC", "/%25/%E2%82%AC")]
     [InlineData("/api", "/")]
     [InlineData("/api/x/%2E%2E/y", "/y")]
-    [InlineData("/api/a\\..\\b%2F", "/a%5C..%5Cb%252F")]
+    [InlineData("/api/a\\..\\b%2F", "/a%5C..%5Cb%2F")]
     public async Task A_task_gets_the_path_as_the_client_encoded_it(string path, string expected)
     {
         var port = Task("127.0.0.2", 0, Echo);

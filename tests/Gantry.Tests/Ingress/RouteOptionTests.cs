@@ -107,6 +107,59 @@ public sealed class RouteOptionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Forward_auth_decides_who_passes_and_who_they_are_and_nobody_passes_without_it()
+    {
+        var auth = await ListenAsync(IPAddress.Parse(Second), HttpProtocols.Http1, http =>
+        {
+            if (http.Request.Headers.Cookie == "session=1")
+                http.Response.Headers["X-Set"] = "ann";
+            else
+                http.Response.Redirect($"https://login.test{http.Request.Path}?to={http.Request.Headers["X-Forwarded-Uri"]}");
+            return Task.CompletedTask;
+        });
+        var route = _route with { ForwardAuth = new($"http://sso:{auth.Port}/verify") { CopyHeaders = ["X-Set", "X-Gone"] } };
+        var web = new IngressBackendService("shop", "web", [route], [First]) { AuthServices = new Dictionary<string, string> { ["sso"] = "shop_sso" } };
+        var config = new IngressConfig([web, new IngressBackendService("shop", "sso", [], [Second])]);
+        _handler.Use(_tables.Build(config), config);
+
+        Assert.Equal("https://login.test/verify?to=/page", (await GetAsync("/page")).Headers["Location"]);
+        Assert.Equal("a.test /page ann ", (await GetAsync("/page", ("Host", "a.test"), ("Cookie", "session=1"), ("X-Gone", "theirs"))).Body);
+        Use(route, First);
+        Assert.Equal(502, (await GetAsync("/page", ("Cookie", "session=1"))).Status);
+    }
+
+    [Fact]
+    public async Task Text_is_compressed_for_clients_that_accept_it()
+    {
+        Use(_route with { Compresses = true, ResponseHeaders = new Dictionary<string, string> { ["Content-Type"] = "text/html" } }, First);
+        using var decoding = new HttpClient(new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.All, UseProxy = false });
+
+        Assert.Equal("gzip", (await GetAsync("/", ("Accept-Encoding", "gzip"))).Headers["Content-Encoding"]);
+        Assert.Equal((await GetAsync("/")).Body, await decoding.GetStringAsync(_ingress, Ct));
+    }
+
+    [Theory]
+    [InlineData("https://a.test", "https://a.test")]
+    [InlineData("https://b.test", null)]
+    public async Task Only_listed_origins_may_read_responses(string origin, string? allowed)
+    {
+        Use(_route with { CorsOrigins = ["https://a.test"] }, First);
+
+        Assert.Equal(allowed, (await GetAsync("/", ("Origin", origin))).Headers.GetValueOrDefault("Access-Control-Allow-Origin"));
+    }
+
+    [Theory]
+    [InlineData("/docs//private", 400)]
+    [InlineData("/docs//public", 200)]
+    public async Task A_path_that_could_be_read_as_a_protected_one_is_refused(string path, int status)
+    {
+        var config = new IngressConfig([new("shop", "web", [_route, _route with { Paths = ["/docs/private"], Allow = ["10.0.0.0/8"] }], [First])]);
+        _handler.Use(_tables.Build(config), config);
+
+        Assert.Equal(status, (await GetAsync(path)).Status);
+    }
+
+    [Fact]
     public async Task During_maintenance_clients_read_its_text()
     {
         Use(_route with { Maintenance = "Back at noon." }, First);
@@ -244,7 +297,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
         foreach (var (name, value) in headers)
             request.Headers.TryAddWithoutValidation(name, value);
         using var response = await _http.SendAsync(request, Ct);
-        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync(Ct), response.Headers.NonValidated.ToDictionary(h => h.Key, h => $"{h.Value}"));
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync(Ct), response.Headers.NonValidated.Concat(response.Content.Headers.NonValidated).ToDictionary(h => h.Key, h => $"{h.Value}"));
     }
 
     /// <returns>The tasks that answered so many requests; the status where none did.</returns>

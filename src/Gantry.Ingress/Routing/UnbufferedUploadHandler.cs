@@ -1,0 +1,46 @@
+using System.Net;
+using Gantry.Model.Wire;
+
+namespace Gantry.Ingress.Routing;
+
+/// <summary>Sends each part of a request body when it arrives. <see cref="SocketsHttpHandler"/> would wait until its buffer is full.</summary>
+internal sealed class UnbufferedUploadHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
+{
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        if (request.Content is { Headers.ContentLength: not 0 } content)
+        {
+            request.Content = new FlushingContent(content);
+            foreach (var (name, values) in content.Headers.NonValidated)
+                request.Content.Headers.TryAddWithoutValidation(name, values);
+        }
+
+        return base.SendAsync(request, cancellationToken);
+    }
+
+    private sealed class FlushingContent(HttpContent content) : HttpContent
+    {
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken) =>
+            content.CopyToAsync(new FlushingStream(stream), context, cancellationToken);
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
+    }
+
+    private sealed class FlushingStream(Stream stream) : UnseekableStream
+    {
+        public override Task FlushAsync(CancellationToken cancellationToken) => stream.FlushAsync(cancellationToken);
+
+        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            await stream.WriteAsync(buffer, cancellationToken);
+            await stream.FlushAsync(cancellationToken);
+        }
+    }
+}
