@@ -1,3 +1,4 @@
+using Gantry.Compose.Mapping.Traefik;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Configs;
@@ -32,6 +33,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
             .Select(s => new ServiceSpecBuilder(s, all, active).Build())
             .ToList();
 
+        services = new TraefikRouteMapper(services, active).AddRoutes();
         services = PreDeployJobBuilder.AddJobs(services, active);
         DependsOnResolver.CheckForCycles(all.Values, log);
         AffinityResolver.CheckForCycles(all.Values, log);

@@ -18,8 +18,8 @@ public sealed class IngressKeyTests
     [InlineData("traefik.http.routers.w.rule: Host(`a.test`)\n  traefik.http.services.w.loadbalancer.server.port: '80'\n  traefik.http.services.w.loadbalancer.server.scheme: h2c", """[{"port":80,"hosts":["a.test"],"isH2c":true}]""")]
     [InlineData("traefik.http.routers.w.rule: (Host(`a.test`) || Host(`b.test`)) && PathPrefix(`/x`)\n  traefik.http.routers.w.tls.certresolver: le\n  traefik.http.services.any.loadbalancer.server.port: '80'", """[{"port":80,"hosts":["a.test","b.test"],"paths":["/x"],"tls":"auto"}]""")]
     [InlineData("traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.routers.a.entrypoints: web\n  traefik.http.routers.a.middlewares: secure@docker\n  traefik.http.middlewares.secure.redirectscheme.scheme: https\n  traefik.http.routers.b.rule: Host(`a.test`)\n  traefik.http.routers.b.entrypoints: websecure\n  traefik.http.services.w.loadbalancer.server.port: '80'", """[{"port":80,"hosts":["a.test"],"tls":"auto"}]""")]
-    [InlineData("traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.routers.a.middlewares: users\n  traefik.http.middlewares.users.basicauth.users: ann:x", "[]")]
-    [InlineData("traefik.http.routers.a.rule: Host(`a.test`) && Headers(`x`, `y`)", "[]")]
+    [InlineData("traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.routers.a.middlewares: users\n  traefik.http.middlewares.users.basicauth.users: ann:x", """[{"port":80,"hosts":["a.test"],"deny":["0.0.0.0/0","::/0"]}]""")]
+    [InlineData("traefik.http.routers.a.rule: Host(`a.test`) && Headers(`x`, `y`)", """[{"port":80,"hosts":["a.test"],"deny":["0.0.0.0/0","::/0"]}]""")]
     [InlineData("traefik.enable: 'false'\n  traefik.http.routers.a.rule: Host(`a.test`)", "[]")]
     public void Labels_of_gantry_and_traefik_are_routes_too(string labels, string expected) =>
         Assert.Equal(expected, JsonWithoutDefaults.Write(ComposeText.Web($"labels:\n  {labels}").Service().Ingress));

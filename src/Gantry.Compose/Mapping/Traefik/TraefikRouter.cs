@@ -1,0 +1,28 @@
+using Gantry.Model.Ingress;
+
+namespace Gantry.Compose.Mapping.Traefik;
+
+/// <summary>A router from the labels of a service.</summary>
+/// <param name="Route">Its options, without hosts, paths and TLS.</param>
+internal sealed record TraefikRouter(string Name, string Service, IReadOnlyList<TraefikRule> Rules, IngressRoute Route)
+{
+    /// <summary>Of two routers that match a request, Traefik takes the one with the higher number.</summary>
+    public long Priority { get; init; }
+
+    public bool ServesHttp { get; init; }
+
+    public bool ServesHttps { get; init; }
+
+    public bool RedirectsToHttps { get; init; }
+
+    /// <summary>Why Gantry cannot serve it, to follow "because". Null if it can.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>It has a middleware that Gantry cannot apply, which may be there to keep clients out.</summary>
+    public bool HasUnknownMiddleware { get; init; }
+
+    public bool IsPublic => ServesHttp || ServesHttps;
+
+    /// <summary>Whether its requests must not fall to a router that lets everybody in.</summary>
+    public bool IsGuard => HasUnknownMiddleware || Route.RestrictsAccess();
+}
