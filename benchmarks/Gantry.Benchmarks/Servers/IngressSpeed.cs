@@ -1,10 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using System.Text.RegularExpressions;
+using Gantry.ClusterTests.Ingress;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Ingress;
-using Gantry.Model.Wire;
 
 namespace Gantry.Benchmarks.Servers;
 
@@ -20,66 +19,67 @@ internal static partial class IngressSpeed
 
     public static Benchmark Benchmark { get; } = new("ingress", "requests through the ingress over Caddy, 500 hosts, 32 connections, with and without TLS", RunAsync);
 
+    /// <remarks>With <c>GANTRY_EARLIER</c> set to another build, also compares with that.</remarks>
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         var folder = Directory.CreateTempSubdirectory("gb-ingress-");
-        var (plain, secure) = (new List<Pair>(), new List<Pair>());
         try
         {
             using var tasks = new AnsweringTasks(Tasks);
-            var certificate = BenchCertificate.For(Target);
-            var script = Path.Combine(folder.FullName, "hosts.lua");
+            var certificate = SelfSignedCertificate.Create(Target);
+            var (script, config) = (Path.Combine(folder.FullName, "hosts.lua"), CreateConfig(tasks, certificate));
             await File.WriteAllTextAsync(script, Script, ct);
-            var (ours, others) = (new Proxy(Ports.Free(), Ports.Free()), new Proxy(Ports.Free(), Ports.Free()));
-            await using var gantry = await StartGantryAsync(run, folder, ours, tasks, certificate, ct);
-            await using var caddy = await StartCaddyAsync(folder, others, tasks, certificate, ct);
-            for (var round = 0; round < Rounds; round++)
-            {
-                plain.Add(new Pair(await LoadAsync($"http://{Target}:{ours.Http}/", script, ct), await LoadAsync($"http://{Target}:{others.Http}/", script, ct)));
-                secure.Add(new Pair(await LoadAsync($"https://{Target}:{ours.Https}/", script, ct), await LoadAsync($"https://{Target}:{others.Https}/", script, ct)));
-            }
+            var (ours, caddys, earliers) = ((Ports.Free(), Ports.Free()), (Ports.Free(), Ports.Free()), (Ports.Free(), Ports.Free()));
+            await using var gantry = await ProxyProcess.StartGantryAsync(run.Binary, folder.CreateSubdirectory("new"), config, ours, ct);
+            await using var caddy = await ProxyProcess.StartCaddyAsync(folder, FormatSites(tasks, caddys), HostOf(0), certificate, caddys, ct);
+            List<Figure> figures = [.. (await CompareAsync(ours, caddys, script, ct)).SelectMany(scheme => Figures(scheme.Key, scheme.Value))];
+            if (Environment.GetEnvironmentVariable("GANTRY_EARLIER") is not { Length: > 0 } binary)
+                return figures;
+
+            await using var earlier = await ProxyProcess.StartGantryAsync(binary, folder.CreateSubdirectory("old"), config, earliers, ct);
+            figures.AddRange(
+                from scheme in await CompareAsync(ours, earliers, script, ct)
+                let ratio = Samples.Median(scheme.Value.Select(pair => pair.Ours.PerSecond / pair.Other.PerSecond))
+                select new Figure($"{scheme.Key}, requests per second over the earlier build", ratio, Bound.AtLeast, 0.95, "×"));
+            return figures;
         }
         finally
         {
             folder.Delete(recursive: true);
         }
+    }
 
-        return [.. Figures("HTTP", plain), .. Figures("HTTPS", secure)];
+    private static async Task<Dictionary<string, List<Pair>>> CompareAsync(
+        (int Http, int Https) ours, (int Http, int Https) other, string script, CancellationToken ct)
+    {
+        var (plain, secure) = (new List<Pair>(), new List<Pair>());
+        for (var round = 0; round < Rounds; round++)
+        {
+            plain.Add(new Pair(await LoadAsync($"http://{Target}:{ours.Http}/", script, ct), await LoadAsync($"http://{Target}:{other.Http}/", script, ct)));
+            secure.Add(new Pair(await LoadAsync($"https://{Target}:{ours.Https}/", script, ct), await LoadAsync($"https://{Target}:{other.Https}/", script, ct)));
+        }
+
+        return new() { ["HTTP"] = plain, ["HTTPS"] = secure };
     }
 
     // Pair by pair: a machine whose speed drifts drifts for both.
     private static IEnumerable<Figure> Figures(string scheme, List<Pair> pairs) =>
     [
-        new($"{scheme}, requests per second over Caddy ({Samples.Median(pairs.Select(p => p.Ours.PerSecond)):#,0} /s)", Samples.Median(pairs.Select(p => p.Ours.PerSecond / p.Caddy.PerSecond)), Bound.AtLeast, 3, "×"),
-        new($"{scheme}, p99 over Caddy ({Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds)):0.0} ms)", Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds / p.Caddy.P99Milliseconds)), Bound.AtMost, 0.5, "×"),
+        new($"{scheme}, requests per second over Caddy ({Samples.Median(pairs.Select(p => p.Ours.PerSecond)):#,0} /s)", Samples.Median(pairs.Select(p => p.Ours.PerSecond / p.Other.PerSecond)), Bound.AtLeast, 3, "×"),
+        new($"{scheme}, p99 over Caddy ({Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds)):0.0} ms)", Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds / p.Other.P99Milliseconds)), Bound.AtMost, 0.5, "×"),
     ];
 
-    /// <summary>The ingress alone, with the configuration that a worker would give it.</summary>
-    private static async Task<ProxyProcess> StartGantryAsync(BenchmarkRun run, DirectoryInfo folder, Proxy ports, AnsweringTasks tasks, BenchCertificate certificate, CancellationToken ct)
+    private static IngressConfig CreateConfig(AnsweringTasks tasks, SelfSignedCertificate certificate)
     {
-        var (meeting, owner) = (new IngressRuntimeFolder(folder.CreateSubdirectory("i").FullName), folder.CreateSubdirectory("node"));
         var route = new IngressRoute(tasks.Port) { Tls = "bench", AllowsHttp = true };
-        var config = new IngressConfig([.. Enumerable.Range(0, Hosts).Select(i => new IngressBackendService("bench", $"web-{i}", [route with { Hosts = [HostOf(i)] }], [tasks.AddressOf(i)]))])
+        return new IngressConfig([.. Enumerable.Range(0, Hosts).Select(i => new IngressBackendService("bench", $"web-{i}", [route with { Hosts = [HostOf(i)] }], [tasks.AddressOf(i)]))])
         {
             Certificates = [new IngressCertificate("bench", 1, [Target]) { Pem = certificate.Chain + certificate.Key }],
         };
-        await File.WriteAllBytesAsync(meeting.Config, JsonWithoutDefaults.WriteBytes(config), ct);
-        IngressRuntimeFolder.Link(meeting.Program, run.Binary);
-        string[] arguments = ["ingress", "keep", "--folder", meeting.Path, "--owner", owner.FullName, "--http", $"127.0.0.1:{ports.Http}", "--https", $"127.0.0.1:{ports.Https}"];
-        return await ProxyProcess.StartAsync(run.Binary, arguments, ports.Http, HostOf(0), run.Time, ct);
     }
 
-    private static async Task<ProxyProcess> StartCaddyAsync(DirectoryInfo folder, Proxy ports, AnsweringTasks tasks, BenchCertificate certificate, CancellationToken ct)
-    {
-        var (chain, key, file) = (Path.Combine(folder.FullName, "cert.pem"), Path.Combine(folder.FullName, "key.pem"), Path.Combine(folder.FullName, "Caddyfile"));
-        await File.WriteAllTextAsync(chain, certificate.Chain, ct);
-        await File.WriteAllTextAsync(key, certificate.Key, ct);
-        var text = new StringBuilder($"{{\n  admin off\n  auto_https off\n  default_sni {Target}\n}}\nhttps://{Target}:{ports.Https} {{\n  tls {chain} {key}\n}}\n");
-        for (var i = 0; i < Hosts; i++)
-            text.Append(CultureInfo.InvariantCulture, $"http://{HostOf(i)}:{ports.Http}, https://{HostOf(i)}:{ports.Https} {{\n  reverse_proxy {tasks.AddressOf(i)}:{tasks.Port}\n}}\n");
-        await File.WriteAllTextAsync(file, text.ToString(), ct);
-        return await ProxyProcess.StartAsync("caddy", ["run", "--adapter", "caddyfile", "--config", file], ports.Http, HostOf(0), TimeProvider.System, ct);
-    }
+    private static string FormatSites(AnsweringTasks tasks, (int Http, int Https) ports) => string.Concat(Enumerable.Range(0, Hosts).Select(i =>
+        $"http://{HostOf(i)}:{ports.Http}, https://{HostOf(i)}:{ports.Https} {{\n  reverse_proxy {tasks.AddressOf(i)}:{tasks.Port}\n}}\n"));
 
     private static string HostOf(int i) => $"web-{i}.example.com";
 
@@ -116,9 +116,7 @@ internal static partial class IngressSpeed
     [GeneratedRegex(@"99%\s+([0-9.]+)(us|ms|s)")]
     private static partial Regex SlowestLine();
 
-    private sealed record Proxy(int Http, int Https);
-
     private sealed record Load(double PerSecond, double P99Milliseconds);
 
-    private sealed record Pair(Load Ours, Load Caddy);
+    private sealed record Pair(Load Ours, Load Other);
 }

@@ -1,0 +1,73 @@
+using Gantry.ClusterTests.Testing;
+
+namespace Gantry.ClusterTests.Ingress;
+
+/// <summary>A service gets what the client has sent, and the other way round. Caddy is the reference.</summary>
+public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<ProxyPair>
+{
+    private const int Exchanges = 3_000;
+
+    private static readonly Exchange Put = new(IsHttp2: false, ProxyPair.PlainHost, "PUT", "/") { Response = new([], []) };
+
+    private static readonly (Exchange Exchange, string Text)[] RawRequests =
+    [
+        (Put, "Trailer: X-Checksum\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nX-Checksum: 1\r\n\r\n"),
+        (Put, "X-Twice: 1\r\nX-Twice: 2\r\n\r\n"),
+        (Put with { Pattern = ExchangePattern.EarlyHints }, "\r\n"),
+        (Put with { Target = $"http://{ProxyPair.PlainHost}/a%2Fb?c" }, "\r\n"),
+        (Put with { Target = "/a%00b" }, "\r\n"),
+    ];
+
+    [Fact]
+    public async Task Generated_exchanges_differ_from_those_through_Caddy_only_in_the_known_ways()
+    {
+        var generator = new ExchangeGenerator(new Random(38));
+        var differences = new List<Difference>();
+        foreach (var exchange in Enumerable.Range(0, Exchanges).Select(_ => generator.Next()))
+            differences.AddRange(await CompareAsync(exchange, proxy => proxies.SendAsync(proxy, exchange)));
+        foreach (var (exchange, text) in RawRequests)
+            differences.AddRange(await CompareAsync(exchange, proxy => proxies.SendRawAsync(proxy, exchange, text)));
+
+        var unknown = differences.Where(difference => !KnownDifferences.All.Values.Any(explains => explains(difference))).ToList();
+        var examples = unknown.GroupBy(difference => difference.Aspect).SelectMany(same => same.Take(4)).Take(60);
+        Assert.True(unknown.Count == 0, $"{unknown.Count} differences, for example:\n{string.Join('\n', examples)}");
+        Assert.Empty(KnownDifferences.All.Where(known => !differences.Any(known.Value)).Select(known => known.Key));
+    }
+
+    [Fact]
+    public async Task A_small_upload_of_known_length_reaches_the_service_as_it_arrives()
+    {
+        var seen = await proxies.SendAsync(proxies.Gantry, Put with { Pattern = ExchangePattern.PacedRequest, Request = new([], [1, 2]) });
+
+        Assert.Equal("200", seen["status"]);
+    }
+
+    [Fact]
+    public async Task A_service_that_refuses_an_upload_without_reading_it_is_heard()
+    {
+        var upload = Put with { Pattern = ExchangePattern.EarlyResponse, Request = new([], new byte[20 << 20]), Status = 413 };
+
+        Assert.Equal("413", (await proxies.SendAsync(proxies.Gantry, upload))["status"]);
+    }
+
+    [Fact]
+    public async Task The_access_log_says_why_a_request_got_502()
+    {
+        Assert.Equal("502", (await proxies.SendAsync(proxies.Gantry, Put with { Host = ProxyPair.DeadHost }))["status"]);
+
+        await Eventually.HoldsAsync(
+            async ct => File.Exists(proxies.AccessLogPath)
+                && (await File.ReadAllTextAsync(proxies.AccessLogPath, ct)).Contains("Connection refused", StringComparison.Ordinal),
+            Eventually.Patience,
+            () => Task.FromResult("the log has the reason"),
+            TestContext.Current.CancellationToken);
+    }
+
+    private async Task<IEnumerable<Difference>> CompareAsync(Exchange exchange, Func<(int, int), Task<IReadOnlyDictionary<string, string>>> send)
+    {
+        var (caddy, gantry) = (await send(proxies.Caddy), await send(proxies.Gantry));
+        return caddy.Keys.Union(gantry.Keys)
+            .Select(aspect => new Difference(exchange, aspect, caddy.GetValueOrDefault(aspect), gantry.GetValueOrDefault(aspect)))
+            .Where(difference => difference.Caddy != difference.Gantry);
+    }
+}
