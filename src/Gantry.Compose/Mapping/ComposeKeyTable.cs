@@ -184,6 +184,7 @@ internal static class SupportedComposeKeys
         MountMapper.Bind,
         MountMapper.Volume,
         MountMapper.Tmpfs,
+        MountMapper.Image,
         PublishedPortMapper.Table,
         NodePreferenceMapper.Table,
         UlimitMapper.Table,
@@ -213,11 +214,8 @@ internal static class UnsupportedKeys
         ["services.*.external_links"] = "Connect both services to an external network: they can reach each other by name there.",
         ["services.*.isolation"] = "Only supported for Windows containers: remove it.",
         ["services.*.models"] = "Run the AI model as a separate service, and pass its address with `environment`.",
-        ["services.*.networks.*.interface_name"] = "Remove it: it needs Docker API 1.49 (Docker Engine 28.1), but Gantry only supports API versions up to 1.48.",
         ["services.*.pre_start"] = "Run the command in a separate service, and depend on that service with `condition: service_completed_successfully`.",
         ["services.*.provider"] = "A provider is a program that runs on the client. Run it before the deploy, and pass its output with `environment`.",
-        ["services.*.use_api_socket"] = "Mount the Docker socket: `volumes: [/var/run/docker.sock:/var/run/docker.sock]`. This gives the container root access to the node.",
-        ["services.*.volumes[].image"] = "Gantry does not support image mounts. Copy the files into a volume or into the image of the service.",
     };
 
     // Linux has only one isolation technology, "default". The engine compares without case.

@@ -17,7 +17,7 @@ internal static partial class ContainerSettingParser
     {
         ["missing"] = PullPolicy.Missing,
         ["if_not_present"] = PullPolicy.Missing,
-        // As compose-go reads it: types/types.go, GetPullPolicy.
+        // Without pull_refresh_after it never expires. source: compose-go types/types.go, GetPullPolicy.
         ["refresh"] = PullPolicy.Missing,
         ["always"] = PullPolicy.Always,
         ["never"] = PullPolicy.Never,

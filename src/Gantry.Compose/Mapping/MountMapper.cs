@@ -7,7 +7,9 @@ namespace Gantry.Compose.Mapping;
 /// <summary><c>volumes</c> in long form, and <c>tmpfs</c>.</summary>
 internal static class MountMapper
 {
-    private static readonly Dictionary<string, string> Types = new() { ["volume"] = "volume", ["bind"] = "bind", ["tmpfs"] = "tmpfs" };
+    private const string EngineSocket = "/var/run/docker.sock";
+
+    private static readonly Dictionary<string, string> Types = new() { ["volume"] = "volume", ["bind"] = "bind", ["tmpfs"] = "tmpfs", ["image"] = "image" };
 
     private static readonly Dictionary<string, string> Propagations =
         new[] { "private", "rprivate", "shared", "rshared", "slave", "rslave" }.ToDictionary(p => p);
@@ -45,20 +47,24 @@ internal static class MountMapper
             ["size"] = static (m, v) => m.SizeBytes = ReadSize(v),
         });
 
+    public static readonly ComposeKeyTable<MountDeclaration> Image = new(
+        "services.*.volumes[].image",
+        new Dictionary<string, Action<MountDeclaration, YamlValue>> { ["subpath"] = static (m, v) => m.Subpath = v.WordIfAny() });
+
     public static readonly ComposeKeyTable<MountDeclaration> Table = new(
         "services.*.volumes[]",
         new Dictionary<string, Action<MountDeclaration, YamlValue>>
         {
             ["bind"] = static (m, v) => ReadSection(m, v, Bind),
             ["consistency"] = static (_, v) => v.Log.Warn(v.Position, "no_effect", $"{v.Path} has no effect: it only applies to file sharing in Docker Desktop.", "Remove it."),
+            ["image"] = static (m, v) => ReadSection(m, v, Image),
             ["read_only"] = static (m, v) => m.ReadOnly = v.Bool() ?? false,
             ["source"] = static (m, v) => m.Source = v.Word(),
             ["target"] = static (m, v) => m.Target = v.Word(),
             ["tmpfs"] = static (m, v) => ReadSection(m, v, Tmpfs),
             ["type"] = static (m, v) => m.Type = ReadType(v),
             ["volume"] = static (m, v) => ReadSection(m, v, Volume),
-        },
-        "image");
+        });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -69,6 +75,19 @@ internal static class MountMapper
             if (item.Node is YamlNode.Mapping map && ToMount(service.Scope, item, map, draft) is { } mount)
                 service.Mounts.Add((mount, item.Position));
         }
+    }
+
+    /// <summary>Reads <c>use_api_socket</c>. As a bind mount, the socket needs the role operator.</summary>
+    public static void ReadApiSocket(ServiceDeclaration service, YamlValue value)
+    {
+        if (value.Bool() is not true)
+            return;
+        service.ApiSocket = new Mount(MountType.Bind, EngineSocket, EngineSocket) { CreateHostPath = false };
+        value.Log.Note(
+            value.Position,
+            "api_socket",
+            $"{value.Path} mounts the Docker socket of the node. Unlike Compose, Gantry does not copy your registry passwords into the container.",
+            "If it pulls private images, mount a config.json as a secret and set DOCKER_CONFIG.");
     }
 
     /// <summary><c>PATH[:size=64m,mode=1777,…]</c></summary>
@@ -101,8 +120,8 @@ internal static class MountMapper
 
     private static string? ReadType(YamlValue value)
     {
-        if (value.Node is YamlNode.Scalar { Text: "image" or "npipe" or "cluster" })
-            value.Error("unsupported_value", $"{value.Path} is {value.Shown}: {(value.Shown == "'image'" ? "this version of Gantry does not support image mounts" : "this type is only available on Windows (npipe) or in Swarm (cluster)")}.", "Use volume, bind or tmpfs.");
+        if (value.Node is YamlNode.Scalar { Text: "npipe" or "cluster" })
+            value.Error("unsupported_value", $"{value.Path} is {value.Shown}: this type is only available on Windows (npipe) or in Swarm (cluster).", "Use volume, bind, tmpfs or image.");
         else if (value.TryChoice(Types, out var type))
             return type;
         return null;
@@ -151,8 +170,18 @@ internal static class MountMapper
         {
             "bind" => BindMount(scope, item, draft, target),
             "tmpfs" => TmpfsMount(item, draft, target),
+            "image" => MapImageMount(item, draft, target),
             _ => VolumeMount(scope, item, draft, target),
         };
+    }
+
+    private static Mount? MapImageMount(YamlValue item, MountDeclaration draft, string target)
+    {
+        if (draft.Source is null)
+            item.Error("bad_volume", $"{item.Path} is an image mount without a source.", "Add `source:` with the name of the image.");
+        else if (ContainerSettingParser.Image(item.Members().First(member => member.Entry.Key == "source").Value) is { } image)
+            return new Mount(MountType.Image, image, target, draft.ReadOnly) { Subpath = draft.Subpath };
+        return null;
     }
 
     // The short form of a named volume may have an SELinux label, which arrives as a member of `bind`.

@@ -131,13 +131,13 @@ internal static class NetworkAttachmentMapper
             ["aliases"] = static (d, v) => d.Value = d.Value with { Aliases = v.Words() },
             ["driver_opts"] = static (d, v) => d.Value = d.Value with { DriverOptions = v.Texts() },
             ["gw_priority"] = static (d, v) => d.Value = d.Value with { GatewayPriority = v.Int(least: int.MinValue) },
+            ["interface_name"] = static (d, v) => d.Value = d.Value with { InterfaceName = ReadInterfaceName(v) },
             ["ipv4_address"] = static (d, v) => d.Value = d.Value with { Ipv4Address = Address(v) },
             ["ipv6_address"] = static (d, v) => d.Value = d.Value with { Ipv6Address = Address6(v) },
             ["link_local_ips"] = static (d, v) => d.Value = d.Value with { LinkLocalIps = NetworkSettingsMapper.Addresses(v, "For example 169.254.8.7.") },
             ["mac_address"] = static (d, v) => d.Value = d.Value with { MacAddress = NetworkSettingsMapper.MacAddress(v) },
             ["priority"] = static (d, v) => d.Value = d.Value with { Priority = v.Int(least: int.MinValue) ?? 0 },
-        },
-        "interface_name");
+        });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -148,6 +148,15 @@ internal static class NetworkAttachmentMapper
             Table.Read(member, draft);
             service.Networks.Add((entry.Key, draft.Value, entry.KeyPosition));
         }
+    }
+
+    // source: Linux net/core/dev.c, dev_valid_name
+    private static string? ReadInterfaceName(YamlValue value)
+    {
+        var name = value.WordIfAny();
+        if (name is not null && (name.Length > 15 || name is "." or ".." or "lo" || name.Any(c => c is <= ' ' or > '~' or '/' or ':')))
+            value.Error("bad_name", $"{value.Path} {value.Shown} is not a valid name for a network interface.", "Use up to 15 letters and digits, for example eth1.");
+        return name;
     }
 
     private static string? Address(YamlValue value)

@@ -71,6 +71,9 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public List<(Mount Mount, SourcePosition At)> Mounts { get; } = [];
 
+    /// <summary>From <c>use_api_socket</c>. A mount of the service at the same path takes precedence.</summary>
+    public Mount? ApiSocket { get; set; }
+
     public List<(string Network, NetworkAttachment Attachment, SourcePosition At)>? Networks { get; set; }
 
     /// <summary>As written in the file; null if missing.</summary>

@@ -76,6 +76,7 @@ internal static class ServiceSectionMapper
             ["privileged"] = static (s, v) => s.Container = s.Container with { Privileged = v.Bool() ?? false },
             ["profiles"] = static (s, v) => s.Profiles = v.Words(),
             ["pull_policy"] = static (s, v) => s.Container = ContainerSettingParser.WithPullPolicy(s.Container, v),
+            ["pull_refresh_after"] = ReadRefreshInterval,
             ["read_only"] = static (s, v) => s.Container = s.Container with { ReadOnly = v.Bool() ?? false },
             ["restart"] = static (s, v) => s.Restart = ContainerSettingParser.Restart(v),
             ["runtime"] = static (s, v) => s.Container = s.Container with { Runtime = v.WordIfAny() },
@@ -91,6 +92,7 @@ internal static class ServiceSectionMapper
             ["tmpfs"] = MountMapper.ReadTmpfs,
             ["tty"] = static (s, v) => s.Container = s.Container with { Tty = v.Bool() ?? false },
             ["ulimits"] = static (s, v) => s.Container = s.Container with { Ulimits = UlimitMapper.Read(v) },
+            ["use_api_socket"] = MountMapper.ReadApiSocket,
             ["user"] = static (s, v) => s.Container = s.Container with { User = v.WordIfAny() },
             ["userns_mode"] = static (s, v) => LinuxNamespaceMapper.Change(s, n => n with { User = LinuxNamespaceMapper.ReadHostOrDefault(v) }),
             ["uts"] = static (s, v) => LinuxNamespaceMapper.Change(s, n => n with { Uts = LinuxNamespaceMapper.ReadHostOrDefault(v) }),
@@ -99,8 +101,15 @@ internal static class ServiceSectionMapper
             ["working_dir"] = static (s, v) => s.Container = s.Container with { WorkingDir = v.WordIfAny() },
             ["x-gantry"] = static (s, v) => GantryExtensionMapper.Table.Read(v, s),
         },
-        "cpu_count", "cpu_percent", "credential_spec", "external_links", "isolation", "models", "pre_start",
-        "provider", "use_api_socket");
+        "cpu_count", "cpu_percent", "credential_spec", "external_links", "isolation", "models", "pre_start", "provider");
+
+    private static void ReadRefreshInterval(ServiceDeclaration service, YamlValue value)
+    {
+        if ((service.Value.Node as YamlNode.Mapping)?["pull_policy"] is YamlNode.Scalar { Text: "refresh" })
+            service.Container = service.Container with { PullAfter = GantryExtensionMapper.Positive(value) };
+        else
+            value.Log.Warn(value.Position, "no_effect", $"{value.Path} has no effect without `pull_policy: refresh`.", "Add this policy, or remove the key.");
+    }
 
     private static void OfComposeAlone(YamlValue value, string command, bool isRead)
     {

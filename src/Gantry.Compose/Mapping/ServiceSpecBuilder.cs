@@ -120,7 +120,7 @@ internal sealed class ServiceSpecBuilder(
                 _log.Error(at, "duplicate_target", $"{draft.Value.Path} has two mounts at {ComposeProblemCollector.Quote(mount.Target)}.", "Remove one of them.");
         }
 
-        var taken = new List<Mount>();
+        List<Mount> taken = draft.ApiSocket is { } socket ? [socket] : [];
         Take(draft, readOnly: false, taken, [draft.Name]);
         return [.. draft.Mounts.Select(m => m.Mount).Concat(taken.Where(m => targets.Add(m.Target))).Select(WithLabels)];
     }
@@ -243,7 +243,21 @@ internal sealed class ServiceSpecBuilder(
                 _log.Error(at, "address_conflict", $"{draft.Value.Path} has a fixed address on {ComposeProblemCollector.Quote(key)} and {Replicas()} replicas, but only one replica can have this address.", "Remove the address, or use one replica.");
         }
 
-        return [.. attachments.OrderByDescending(a => a.Priority)];
+        return [.. attachments.OrderByDescending(a => a.Priority).GroupBy(a => a.Network).Select(MergeAttachments)];
+    }
+
+    // Two keys of the file may name the same network, which a container can join only once.
+    private NetworkAttachment MergeAttachments(IGrouping<string, NetworkAttachment> same)
+    {
+        if (same.Count() == 1)
+            return same.First();
+        var configured = same.Where(a => a is not
+        {
+            Ipv4Address: null, Ipv6Address: null, MacAddress: null, InterfaceName: null, GatewayPriority: null, LinkLocalIps.Count: 0, DriverOptions.Count: 0,
+        }).ToList();
+        if (configured.Count > 1)
+            draft.Value.Error("conflict", $"{draft.Value.Path} joins the network {ComposeProblemCollector.Quote(same.Key)} twice, each time with settings of its own.", "Keep one of them.");
+        return (configured.FirstOrDefault() ?? same.First()) with { Aliases = [.. same.SelectMany(a => a.Aliases).Distinct()], Priority = same.First().Priority };
     }
 
     private void UndefinedNetwork(string key, SourcePosition at)

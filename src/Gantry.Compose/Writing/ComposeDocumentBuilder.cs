@@ -146,6 +146,7 @@ internal static class NetworkSettingsWriter
             .Add("aliases", network.Aliases.Count > 0, () => Texts(network.Aliases))
             .Add("driver_opts", network.DriverOptions.Count > 0, () => Texts(network.DriverOptions))
             .Add("gw_priority", network.GatewayPriority is not null, () => network.GatewayPriority)
+            .Add("interface_name", network.InterfaceName is not null, () => Text(network.InterfaceName!))
             .Add("ipv4_address", network.Ipv4Address is not null, () => network.Ipv4Address)
             .Add("ipv6_address", network.Ipv6Address is not null, () => network.Ipv6Address)
             .Add("link_local_ips", network.LinkLocalIps.Count > 0, () => Texts(network.LinkLocalIps))

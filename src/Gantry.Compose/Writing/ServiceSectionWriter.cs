@@ -211,7 +211,7 @@ internal static class MountSectionWriter
     {
         var tree = new JsonObject { ["target"] = Text(mount.Target), ["type"] = TypeOf(mount.Type) };
         tree.Add("read_only", mount.ReadOnly, () => true);
-        tree.Add("source", mount.Source is not null, () => Text(mount.Type is MountType.Bind ? mount.Source! : VolumeKey(mount.Source!, stack)));
+        tree.Add("source", mount.Source is not null, () => Text(mount.Type is not MountType.Volume ? mount.Source! : VolumeKey(mount.Source!, stack)));
 
         var bind = new JsonObject()
             .Add("create_host_path", mount.Type is MountType.Bind && !mount.CreateHostPath, () => false)
@@ -228,10 +228,10 @@ internal static class MountSectionWriter
         return tree
             .Add("bind", bind.Count > 0, () => bind)
             .Add("tmpfs", tmpfs.Count > 0, () => tmpfs)
-            .Add("volume", volume.Count > 0, () => volume);
+            .Add(TypeOf(mount.Type), volume.Count > 0, () => volume);
     }
 
-    private static string TypeOf(MountType type) => type is MountType.Bind ? "bind" : type is MountType.Tmpfs ? "tmpfs" : "volume";
+    private static string TypeOf(MountType type) => type.ToString().ToLowerInvariant();
 }
 
 /// <summary>Writes a route of <c>x-gantry.ingress</c>.</summary>

@@ -20,7 +20,9 @@ internal static class StackEngineCompatibilityCheck
         ("annotations", VersionNumber.Of(1, 43), "24.0", c => c.Annotations.Count > 0),
         ("volumes.bind.recursive with create_host_path", VersionNumber.Of(1, 42), "23.0", c => c.Mounts.Any(m => m is { Recursive: not null, CreateHostPath: true })),
         ("volumes.bind.recursive", VersionNumber.Of(1, 44), "25.0", c => c.Mounts.Any(m => m.Recursive is "writable" or "readonly")),
-        ("volumes.volume.subpath", VersionNumber.Of(1, 45), "26.0", c => c.Mounts.Any(m => m.Subpath is not null)),
+        ("volumes.volume.subpath", VersionNumber.Of(1, 45), "26.0", c => c.Mounts.Any(m => m is { Type: MountType.Volume, Subpath: not null })),
+        ("a mount of type image", VersionNumber.Of(1, 48), "28.0", c => c.Mounts.Any(m => m.Type is MountType.Image)),
+        ("networks.interface_name", VersionNumber.Of(1, 48), "28.0", c => c.Networks.Any(n => n.InterfaceName is not null)),
         ("networks.gw_priority", VersionNumber.Of(1, 48), "28.0", c => c.Networks.Any(n => n.GatewayPriority is not null)),
         ("mac_address on a network other than the first", VersionNumber.Of(1, 44), "25.0", c => c.Networks.Skip(1).Any(n => n.MacAddress is not null)),
     ];

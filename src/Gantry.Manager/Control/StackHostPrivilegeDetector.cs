@@ -60,7 +60,7 @@ internal static class StackHostPrivilegeDetector
     public static IEnumerable<Privilege> OfCreation(Snapshot state, string service, ContainerSpec container) =>
     [
         .. container.Annotations.Keys.Select(key => Privilege.Of($"services.{service}.annotations: {key}", "annotations", key)),
-        .. OfImage(state, $"services.{service}.image", container.Image),
+        .. container.GetImages().SelectMany(image => OfImage(state, $"services.{service}.image", image)),
         .. container.Logging is { Driver: not ("json-file" or "local" or "none" or "journald") } logging
             ? [OfDriver("logging", $"services.{service}.logging", logging.Driver, logging.Options)]
             : (Privilege[])[],

@@ -61,7 +61,7 @@ internal sealed class ClusterWideAssignments
     private static List<string> KeptImages(Snapshot state) =>
     [
         .. state.Services.SelectMany(s => state.RevisionsOf(s.Id))
-            .SelectMany(r => (string?[])[r.Container.Image, r.ImageIdentity])
+            .SelectMany(r => (string?[])[.. r.Container.GetImages(), r.ImageIdentity])
             .OfType<string>()
             .Distinct()
             .Order(StringComparer.Ordinal),

@@ -77,7 +77,8 @@ internal sealed record NodeAssignments(
 
     /// <summary>Whether the node has or is about to get a task that has not ended and whose image, as named in its file, is from this registry.</summary>
     public static bool PullsFrom(Snapshot state, NodeId node, string registryHost) => FindPresentAndArriving(state, node).Any(task =>
-        task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision && ImageReferenceParser.HostOf(revision.Container.Image) == registryHost);
+        task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
+        && revision.Container.GetImages().Any(image => ImageReferenceParser.HostOf(image) == registryHost));
 
     /// <summary>Whether the node has a task that has not ended and that gets this version of a secret or config.</summary>
     public static bool Uses(Snapshot state, NodeId node, SecretKind kind, string name, int version) => state.TasksOn(node).Any(task =>
@@ -87,7 +88,7 @@ internal sealed record NodeAssignments(
     /// <summary>Whether the node has or is about to get a task that has not ended and that runs this image, given as assigned or as named in the file.</summary>
     public static bool Runs(Snapshot state, NodeId node, string image) => FindPresentAndArriving(state, node).Any(task =>
         task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
-        && (ImageOf(revision, state.Find(task.ServiceId)) == image || revision.Container.Image == image));
+        && (ImageOf(revision, state.Find(task.ServiceId)) == image || revision.Container.GetImages().Contains(image)));
 
     /// <summary>
     /// Quickly checks whether everything except DNS names is certainly unchanged. Called for a thousand nodes whenever

@@ -181,6 +181,13 @@ public sealed record ContainerSpec(string Image)
     /// <returns>The full names of the named volumes that it mounts; a <see cref="Volumes.VolumeNameTemplate"/> is not expanded.</returns>
     public IEnumerable<string> VolumeNames() => Mounts.Where(m => m.Type is MountType.Volume).Select(m => m.Source).OfType<string>();
 
+    /// <summary>Returns the images that a node needs besides <see cref="Image"/>, as the file names them.</summary>
+    public IEnumerable<string> GetAuxiliaryImages() =>
+        Mounts.Where(m => m.Type is MountType.Image).Select(m => m.Source).OfType<string>().Distinct();
+
+    /// <summary>Returns <see cref="Image"/> and the auxiliary images.</summary>
+    public IEnumerable<string> GetImages() => GetAuxiliaryImages().Prepend(Image);
+
     /// <param name="volume">Full name.</param>
     public bool MountsVolume(string volume) => VolumeNames().Any(name => Volumes.VolumeNameTemplate.Matches(name, volume));
 }
@@ -277,6 +284,9 @@ public sealed record NetworkAttachment(string Network, IReadOnlyList<string> Ali
     public IReadOnlyList<string> LinkLocalIps { get; init => field = value ?? []; } = [];
 
     public string? MacAddress { get; init; }
+
+    /// <summary>The name of the network interface in the container; null leaves the choice to the engine.</summary>
+    public string? InterfaceName { get; init; }
 
     /// <summary>Options of the network's driver for this attachment.</summary>
     public IReadOnlyDictionary<string, string> DriverOptions { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;

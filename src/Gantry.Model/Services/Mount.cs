@@ -51,6 +51,9 @@ public enum MountType
     Volume,
     Bind,
     Tmpfs,
+
+    /// <summary>The files of an image, always read-only.</summary>
+    Image,
 }
 
 /// <summary>A secret or config that a container gets as a file.</summary>

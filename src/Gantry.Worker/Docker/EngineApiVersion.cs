@@ -66,6 +66,7 @@ internal static class UnsupportedFieldValidator
     public static IEnumerable<VersionedField> Of(EndpointSettings endpoint) =>
     [
         new("EndpointSettings.GwPriority", new(1, 48), endpoint.GwPriority is not null),
+        new("interface_name", new(1, 48), endpoint.DriverOpts?.ContainsKey(EndpointSettings.InterfaceNameOption) is true),
         new("EndpointSettings.MacAddress", new(1, 44), endpoint.MacAddress is not null),
     ];
 

@@ -42,6 +42,15 @@ internal sealed partial class NodeImagePuller(
         return await engine.Images.InspectAsync(_own.GetValueOrDefault(image, image), ct);
     }
 
+    /// <summary>Gets the container's auxiliary images, by its pull policy.</summary>
+    /// <exception cref="EngineException">One is not on this node and cannot be pulled.</exception>
+    public async Task EnsureAuxiliaryAsync(ContainerSpec container, Action<string> progress, CancellationToken ct)
+    {
+        var policy = container.PullPolicy == PullPolicy.Build ? PullPolicy.Missing : container.PullPolicy;
+        foreach (var image in container.GetAuxiliaryImages())
+            await EnsureAsync(image, new ContainerSpec(image) { PullPolicy = policy, PullAfter = container.PullAfter }, progress, ct);
+    }
+
     private async Task<ImageDetails?> SameAsync(string name, string? content, CancellationToken ct) =>
         content is not null && await engine.Images.FindAsync(name, ct) is { } named && ImageContentHash.HashOf(named) == content ? named : null;
 

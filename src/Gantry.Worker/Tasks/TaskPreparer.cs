@@ -58,6 +58,7 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
     private async Task<PreparedContainer> MakeAsync(AssignedTask task, Action<string> progress, Action<string> waiting, CancellationToken ct)
     {
         var image = await node.Images.EnsureAsync(task.Image, task.Container, progress, ct, task.ImageContent);
+        await node.Images.EnsureAuxiliaryAsync(task.Container, progress, ct);
         Failpoint.Pass("worker.before-create");
         var mounted = task;
         foreach (var path in GetAnonymousPaths(task, image))

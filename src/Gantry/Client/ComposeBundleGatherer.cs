@@ -53,7 +53,7 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
         var gathered = await GatherAsync(source, ct);
         if (gathered.Reading is not ComposeReadResult.ValidStack accepted)
             return gathered;
-        var hosts = accepted.Stack.Services.Select(s => ImageReferenceParser.HostOf(s.Container.Image)).Distinct().ToList();
+        var hosts = accepted.Stack.Services.SelectMany(s => s.Container.GetImages()).Select(ImageReferenceParser.HostOf).Distinct().ToList();
         var logins = await new DockerLoginReader(environment).ForAsync(hosts, ct);
         var contents = Contents(source, gathered);
         var bundle = gathered.Bundle with

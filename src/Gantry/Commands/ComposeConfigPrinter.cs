@@ -66,7 +66,7 @@ internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfig
         if (session.Get(options.Services))
             return Lines(stack.Services.Select(s => s.Name));
         if (session.Get(options.Images))
-            return Lines(stack.Services.Select(s => s.Container.Image).Distinct());
+            return Lines(stack.Services.SelectMany(s => s.Container.GetImages()).Distinct());
         if (session.Get(options.Networks))
             return Lines(ComposeFileWriter.Networks(stack));
         if (session.Get(options.Volumes))

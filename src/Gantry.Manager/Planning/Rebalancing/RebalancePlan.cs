@@ -84,7 +84,7 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
 
     private static bool KeepsData(Snapshot state, ContainerSpec container) => container.Mounts.Any(mount => mount.Type switch
     {
-        MountType.Tmpfs => false,
+        MountType.Tmpfs or MountType.Image => false,
         MountType.Volume => mount.Source is null || state.FindVolume(mount.Source) is not { } known || known.Spec.IsLocal,
         MountType.Bind => !mount.ReadOnly,
         MountType.Unrecognized => true,

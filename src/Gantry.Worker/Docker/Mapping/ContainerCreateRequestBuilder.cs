@@ -48,7 +48,9 @@ internal static class ContainerCreateRequestBuilder
         Addresses = attachment is { Ipv4Address: null, Ipv6Address: null, LinkLocalIps.Count: 0 }
             ? null
             : new EndpointAddresses { Ipv4Address = attachment.Ipv4Address, Ipv6Address = attachment.Ipv6Address, LinkLocal = NoneIfEmpty(attachment.LinkLocalIps) },
-        DriverOpts = attachment.DriverOptions.Count == 0 ? null : attachment.DriverOptions,
+        DriverOpts = attachment.InterfaceName is { } name
+            ? new Dictionary<string, string>(attachment.DriverOptions) { [EndpointSettings.InterfaceNameOption] = name }
+            : attachment.DriverOptions.Count == 0 ? null : attachment.DriverOptions,
         GwPriority = attachment.GatewayPriority,
     };
 

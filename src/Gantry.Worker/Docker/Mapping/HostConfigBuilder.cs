@@ -166,6 +166,7 @@ internal static class ContainerMountBuilder
             MountType.Bind => "bind",
             MountType.Volume => "volume",
             MountType.Tmpfs => "tmpfs",
+            MountType.Image => "image",
             MountType.Unrecognized => throw new NotSupportedException(
                 $"The worker on this node does not support the type of the mount at '{mount.Target}'. Upgrade Gantry on the node."),
             _ => throw new ArgumentOutOfRangeException(nameof(mount), mount.Type, "Unexpected mount type."),
@@ -174,7 +175,8 @@ internal static class ContainerMountBuilder
         Target = mount.Target,
         ReadOnly = mount.ReadOnly ? true : null,
         BindOptions = BindOptionsOf(mount),
-        VolumeOptions = mount is { NoCopy: false, Subpath: null, Labels.Count: 0 }
+        ImageOptions = mount is { Type: MountType.Image, Subpath: { } subpath } ? new ImageMountOptions(subpath.TrimStart('/')) : null,
+        VolumeOptions = mount is { Type: MountType.Image } or { NoCopy: false, Subpath: null, Labels.Count: 0 }
             ? null
             : new VolumeMountOptions { NoCopy = mount.NoCopy ? true : null, Subpath = mount.Subpath, Labels = mount.Labels.Count == 0 ? null : mount.Labels },
         TmpfsOptions = mount is { Type: MountType.Tmpfs } and ({ SizeBytes: > 0 } or { Mode: > 0 })
