@@ -178,6 +178,7 @@ internal static class SupportedComposeKeys
         SecretMountMapper.Configs,
         HealthCheckMapper.Table,
         LifecycleHookMapper.PostStart,
+        InitContainerMapper.Table,
         LifecycleHookMapper.PreStop,
         LogDriverMapper.Table,
         MountMapper.Table,
@@ -214,7 +215,6 @@ internal static class UnsupportedKeys
         ["services.*.external_links"] = "Connect both services to an external network: they can reach each other by name there.",
         ["services.*.isolation"] = "Only supported for Windows containers: remove it.",
         ["services.*.models"] = "Run the AI model as a separate service, and pass its address with `environment`.",
-        ["services.*.pre_start"] = "Run the command in a separate service, and depend on that service with `condition: service_completed_successfully`.",
         ["services.*.provider"] = "A provider is a program that runs on the client. Run it before the deploy, and pass its output with `environment`.",
     };
 

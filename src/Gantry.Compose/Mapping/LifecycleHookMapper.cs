@@ -20,16 +20,19 @@ internal static class LifecycleHookMapper
         return draft.Value;
     })];
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> TableOf(string place) => new(
-        place,
-        new Dictionary<string, Action<ImmutableRecordBuilder<LifecycleHook>, YamlValue>>
-        {
-            ["command"] = static (d, v) => d.Value = d.Value with { Command = GantryExtensionMapper.ReadCommand(v) },
-            ["environment"] = static (d, v) => d.Value = d.Value with { Environment = Variables(v) },
-            ["privileged"] = static (d, v) => d.Value = d.Value with { Privileged = v.Bool() ?? false },
-            ["user"] = static (d, v) => d.Value = d.Value with { User = v.WordIfAny() },
-            ["working_dir"] = static (d, v) => d.Value = d.Value with { WorkingDir = v.WordIfAny() },
-        });
+    /// <summary>Returns the keys that all kinds of hook have.</summary>
+    /// <param name="apply">Applies the change that a key makes to the hook in the target.</param>
+    public static Dictionary<string, Action<T, YamlValue>> GetKeys<T>(Action<T, Func<LifecycleHook, LifecycleHook>> apply) => new()
+    {
+        ["command"] = (d, v) => apply(d, hook => hook with { Command = GantryExtensionMapper.ReadCommand(v) }),
+        ["environment"] = (d, v) => apply(d, hook => hook with { Environment = Variables(v) }),
+        ["privileged"] = (d, v) => apply(d, hook => hook with { Privileged = v.Bool() ?? false }),
+        ["user"] = (d, v) => apply(d, hook => hook with { User = v.WordIfAny() }),
+        ["working_dir"] = (d, v) => apply(d, hook => hook with { WorkingDir = v.WordIfAny() }),
+    };
+
+    private static ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> TableOf(string place) =>
+        new(place, GetKeys<ImmutableRecordBuilder<LifecycleHook>>(static (d, change) => d.Value = change(d.Value)));
 
     private static IReadOnlyDictionary<string, string> Variables(YamlValue value) => value.Node is YamlNode.Sequence
         ? value.Items().Select(i => i.Text()).OfType<string>().Select(t => t.Split('=', 2)).GroupBy(p => p[0]).ToDictionary(g => g.Key, g => g.Last() is [_, var text] ? text : "")

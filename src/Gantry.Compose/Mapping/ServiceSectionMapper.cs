@@ -72,6 +72,7 @@ internal static class ServiceSectionMapper
             ["platform"] = static (s, v) => s.Placement = s.Placement with { Platform = ContainerSettingParser.Platform(v) },
             ["ports"] = PublishedPortMapper.Read,
             ["post_start"] = static (s, v) => s.Container = s.Container with { PostStart = LifecycleHookMapper.Read(v, LifecycleHookMapper.PostStart) },
+            ["pre_start"] = static (s, v) => s.Container = s.Container with { PreStart = InitContainerMapper.Read(v) },
             ["pre_stop"] = static (s, v) => s.Container = s.Container with { PreStop = LifecycleHookMapper.Read(v, LifecycleHookMapper.PreStop) },
             ["privileged"] = static (s, v) => s.Container = s.Container with { Privileged = v.Bool() ?? false },
             ["profiles"] = static (s, v) => s.Profiles = v.Words(),
@@ -101,7 +102,7 @@ internal static class ServiceSectionMapper
             ["working_dir"] = static (s, v) => s.Container = s.Container with { WorkingDir = v.WordIfAny() },
             ["x-gantry"] = static (s, v) => GantryExtensionMapper.Table.Read(v, s),
         },
-        "cpu_count", "cpu_percent", "credential_spec", "external_links", "isolation", "models", "pre_start", "provider");
+        "cpu_count", "cpu_percent", "credential_spec", "external_links", "isolation", "models", "provider");
 
     private static void ReadRefreshInterval(ServiceDeclaration service, YamlValue value)
     {

@@ -206,6 +206,7 @@ internal static class PreDeployJobBuilder
         HealthCheck = null,
         Probes = [],
         HostPorts = [],
+        PreStart = [],
         PostStart = [],
         PreStop = [],
         MacAddress = null,

@@ -45,6 +45,7 @@ internal static class ServiceSectionWriter
         .Add("init", container.Init is not null, () => container.Init)
         .Add("labels", container.Labels.Count > 0, () => Texts(container.Labels))
         .Add("post_start", container.PostStart.Count > 0, () => new JsonArray([.. container.PostStart.Select(Of)]))
+        .Add("pre_start", container.PreStart.Count > 0, () => new JsonArray([.. container.PreStart.Select(Of)]))
         .Add("pre_stop", container.PreStop.Count > 0, () => new JsonArray([.. container.PreStop.Select(Of)]))
         .Add("pull_policy", container.PullPolicy is not PullPolicy.Missing, () => container.PullPolicy.ToString().ToLowerInvariant())
         .Add("pull_policy", container.PullAfter is not null, () => "every_" + DurationParser.Write(container.PullAfter!.Value))
@@ -64,7 +65,12 @@ internal static class ServiceSectionWriter
         .Add("sysctls", container.Sysctls.Count > 0, () => Texts(container.Sysctls))
         .Add("ulimits", container.Ulimits.Count > 0, () => Ulimits(container.Ulimits));
 
-    private static JsonObject Of(LifecycleHook hook) => new JsonObject { ["command"] = Texts(hook.Command) }
+    private static JsonObject Of(InitContainer step) => Of(step.Process)
+        .Add("image", step.Image is not null, () => Text(step.Image!))
+        .Add("per_replica", step.PerReplica, () => true);
+
+    private static JsonObject Of(LifecycleHook hook) => new JsonObject()
+        .Add("command", hook.Command.Count > 0, () => Texts(hook.Command))
         .Add("environment", hook.Environment.Count > 0, () => Texts(hook.Environment))
         .Add("privileged", hook.Privileged, () => true)
         .Add("user", hook.User is not null, () => Text(hook.User!))

@@ -60,6 +60,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             Command = request.IsOpen ? Wait : request.Command,
             HealthCheck = new HealthCheck(["NONE"]),
             Probes = [],
+            PreStart = [],
             HostPorts = [],
             Hostname = null,
 

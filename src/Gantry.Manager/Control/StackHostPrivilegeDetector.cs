@@ -192,6 +192,7 @@ internal static class StackHostPrivilegeDetector
     private static IEnumerable<Privilege> OfRoot(Snapshot state, ContainerSpec container) =>
     [
         .. OfUser(state, "user", container.User),
+        .. container.PreStart.SelectMany(step => OfUser(state, "pre_start.user", step.Process.User)),
         .. container.PostStart.Where(h => h.User is not null).SelectMany(h => OfUser(state, "post_start.user", h.User)),
         .. container.PreStop.Where(h => h.User is not null).SelectMany(h => OfUser(state, "pre_stop.user", h.User)),
         .. container.SecurityOpt.LastOrDefault(o => o.StartsWith("no-new-privileges", StringComparison.Ordinal)) is "no-new-privileges" or "no-new-privileges:true" or "no-new-privileges=true"

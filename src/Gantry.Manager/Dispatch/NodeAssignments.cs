@@ -61,7 +61,7 @@ internal sealed record NodeAssignments(
         if (state.FindRevision(task.ServiceId, task.Revision) is not { } revision)
             return null;
         var (service, stack) = (state.Find(task.ServiceId), state.FindStack(task.Stack));
-        var assigned = Assigned(task, revision, service);
+        var assigned = ApplyPreStartDecision(Assigned(task, revision, service), task);
         return assigned with
         {
             Container = ExpandVolumeNames(assigned.Container, task),
@@ -158,6 +158,14 @@ internal sealed record NodeAssignments(
             && next is { Networks: null, Routes: null, Mesh: null, Volumes: null, VolumesToRemove: null, ImagesToKeep: null, Ingress: null };
         return isNothing ? null : next;
     }
+
+    private static AssignedTask ApplyPreStartDecision(AssignedTask assigned, ServiceTask task) => task.RunsSharedPreStart switch
+    {
+        false => assigned with { Container = assigned.Container with { PreStart = [.. assigned.Container.PreStart.Where(step => step.PerReplica)] } },
+        null when assigned.Desired == DesiredTaskState.Running && assigned.Container.PreStart.Any(step => !step.PerReplica) =>
+            assigned with { Desired = DesiredTaskState.Ready },
+        _ => assigned,
+    };
 
     // No other task can serve meanwhile. Waiting for open connections would prolong the outage, or accept writes that are lost.
     private static bool IsLosingVolume(Snapshot state, ServiceTask task) =>

@@ -158,6 +158,9 @@ public sealed record ContainerSpec(string Image)
     /// </summary>
     public int Generation { get; init; }
 
+    /// <summary>Run one after the other before the container starts. If one fails, the task has failed.</summary>
+    public IReadOnlyList<InitContainer> PreStart { get; init => field = value ?? []; } = [];
+
     /// <summary>Run one after the other once the container runs. If one fails, the task has failed.</summary>
     public IReadOnlyList<LifecycleHook> PostStart { get; init => field = value ?? []; } = [];
 
@@ -183,7 +186,7 @@ public sealed record ContainerSpec(string Image)
 
     /// <summary>Returns the images that a node needs besides <see cref="Image"/>, as the file names them.</summary>
     public IEnumerable<string> GetAuxiliaryImages() =>
-        Mounts.Where(m => m.Type is MountType.Image).Select(m => m.Source).OfType<string>().Distinct();
+        Mounts.Where(m => m.Type is MountType.Image).Select(m => m.Source).Concat(PreStart.Select(step => step.Image)).OfType<string>().Distinct();
 
     /// <summary>Returns <see cref="Image"/> and the auxiliary images.</summary>
     public IEnumerable<string> GetImages() => GetAuxiliaryImages().Prepend(Image);

@@ -56,6 +56,8 @@ public static class HostPrivilegeDetector
             yield return Privilege.Of("runtime", runtime);
         if (container.CgroupParent is { } parent)
             yield return Privilege.Of("cgroup_parent", parent);
+        if (container.PreStart.Any(step => step.Process.Privileged))
+            yield return Privilege.Of("pre_start.privileged", "true");
         if (container.PostStart.Any(h => h.Privileged))
             yield return Privilege.Of("post_start.privileged", "true");
         if (container.PreStop.Any(h => h.Privileged))
@@ -95,7 +97,7 @@ public sealed record Privilege(string Description, string Rule)
     private static readonly string[] RuleFields =
     [
         "annotations", "cap_add", "cgroup", "cgroup_parent", "device_cgroup_rules", "devices", "devices.driver", "external.configs", "external.networks", "external.secrets", "external.volumes",
-        "image.name", "image.registry", "ipc", "logging.driver", "network_mode", "networks.driver", "networks.subnet", "pid", "post_start.privileged", "pre_stop.privileged", "privileged", "runtime", "secrets.driver", "security_opt", "sysctls",
+        "image.name", "image.registry", "ipc", "logging.driver", "network_mode", "networks.driver", "networks.subnet", "pid", "post_start.privileged", "pre_start.privileged", "pre_stop.privileged", "privileged", "runtime", "secrets.driver", "security_opt", "sysctls",
         "user", "userns_mode", "uts", "volumes", "volumes.driver",
     ];
 

@@ -69,6 +69,12 @@ public sealed record ServiceTask(
     /// </summary>
     public TaskId? HostTask { get; init; }
 
+    /// <summary>
+    /// Whether it runs the steps of <c>pre_start</c> that run once for all replicas. Null: there are none, or the task waits for the
+    /// decision. Written by the reconciler.
+    /// </summary>
+    public bool? RunsSharedPreStart { get; init; }
+
     /// <summary>The task is to move to a better node while it runs. Null: it stays.</summary>
     public TaskMove? Move { get; init; }
 

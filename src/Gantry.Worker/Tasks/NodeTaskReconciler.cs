@@ -144,7 +144,7 @@ internal sealed partial class NodeTaskReconciler(
     [
         .. from runner in _current
            let spec = runner.Wanted.Container
-           let addresses = runner.Container?.Addresses ?? []
+           let addresses = runner.ClientAddresses
            let isChecked = spec.Networks.Count > 0 && (spec.Probes.Count > 0 || runner.Container is { Health: not TaskHealth.None })
            where addresses.Count > 1 || (addresses.Count == 1 && (isChecked || spec is { Networks.Count: > 0, Dns.Servers.Count: > 0 } || spec.Networks.Any(n => node.Networks.IsAmbiguous(n.Network, runner.Wanted.Stack))))
            select new DnsClientContainer(
@@ -268,13 +268,19 @@ internal sealed partial class NodeTaskReconciler(
     private async Task<Dictionary<TaskId, ObservedTaskContainer>> ListAsync(CancellationToken ct)
     {
         var views = new Dictionary<TaskId, ObservedTaskContainer>();
+        var initContainers = new List<KeyValuePair<TaskId, ObservedTaskContainer>>();
         var ours = EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={node.ClusterId}");
         foreach (var summary in await node.Engine.Containers.ListAsync(ours, all: true, ct))
         {
+            var view = new ObservedTaskContainer(summary.Id, ObservedTaskContainer.PhaseOf(summary.State));
             if (GantryObjectLabels.TaskOf(summary.Labels) is { } id)
-                views[id] = new ObservedTaskContainer(summary.Id, ObservedTaskContainer.PhaseOf(summary.State));
+                views[id] = view;
+            else if (GantryObjectLabels.TaskOf(summary.Labels, GantryObjectLabels.InitForTask) is { } owner)
+                initContainers.Add(new(owner, view));
         }
 
+        // An init container does not outlive the container of its task.
+        _orphans.Remove(initContainers.Where(init => !views.ContainsKey(init.Key)), ct);
         return views;
     }
 

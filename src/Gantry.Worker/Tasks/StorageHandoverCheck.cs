@@ -48,7 +48,8 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
     {
         var isSameSlot = ((string[])[GantryObjectLabels.Stack, GantryObjectLabels.Service, GantryObjectLabels.Slot])
             .All(label => own.Labels.GetValueOrDefault(label) == other.Labels.GetValueOrDefault(label));
-        if (!isSameSlot && GantryObjectLabels.TaskOf(other.Labels) is { } id && FindDesired(id) <= DesiredTaskState.Running)
+        var task = GantryObjectLabels.TaskOf(other.Labels) ?? GantryObjectLabels.TaskOf(other.Labels, GantryObjectLabels.InitForTask);
+        if (!isSameSlot && task is { } id && FindDesired(id) <= DesiredTaskState.Running)
             return null;
         return own.Mounts.Where(m => m.Writable && (m.Type == "volume" || (isSameSlot && m.Type == "bind")))
             .FirstOrDefault(m => other.Mounts.Any(o => o.Writable && (o.Name ?? o.Source) == (m.Name ?? m.Source)));

@@ -15,7 +15,7 @@ namespace Gantry.Worker.Tasks;
 /// Prepares an assigned task up to a created but not started container. Idempotent: the container's name tells whether
 /// it was already created.
 /// </summary>
-internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
+internal sealed class TaskPreparer(TaskRunnerContext node, ILogger log)
 {
     /// <param name="progress">Called with the current step, for people.</param>
     /// <param name="waiting">Called with the volume that it waits for, for people.</param>
@@ -84,7 +84,8 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
         var turn = await node.Turns.TakeAsync(ct);
         try
         {
-            var (id, warnings) = await CreateAsync(task, image, ct);
+            var (id, warnings) = await new ContainerCreator(node, log)
+                .CreateAsync(task, task.ContainerName, NameOrId(task, image), GantryObjectLabels.Of(node.ClusterId, task), ct);
             return new PreparedContainer(id, IdentityOf(task.Image, image), warnings, turn) { ImageContent = ImageContentHash.HashOf(image) };
         }
         catch
@@ -94,61 +95,11 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
         }
     }
 
-    private async Task<(string Id, IReadOnlyList<string> Warnings)> CreateAsync(AssignedTask task, ImageDetails image, CancellationToken ct)
-    {
-        var networks = await node.Networks.AddressedAsync(task.Container.Networks, ct);
-        task = task with { Container = task.Container with { Networks = networks } };
-        var body = ContainerCreateRequestBuilder.For(task, node.ClusterId, NameOrId(task, image), Resolvers(task));
-        string id;
-        IReadOnlyList<string> warnings = [];
-        try
-        {
-            var created = await node.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, ct);
-            (id, warnings) = (created.Id, created.Warnings);
-            foreach (var warning in warnings)
-                LogWarned(task.ContainerName, warning);
-        }
-        catch (EngineException taken) when (taken.IsConflict)
-        {
-            id = await AdoptAsync(task, taken, ct);
-        }
-
-        // Engines before API 1.44 accept only one network at creation. The others are connected before the start, so
-        // that the process finds them all.
-        foreach (var attachment in task.Container.Networks.Skip(1))
-            await ConnectAsync(id, attachment, ct);
-        return (id, warnings);
-    }
-
-    // The create call succeeded but its response was lost: the name belongs to our own container.
-    private async Task<string> AdoptAsync(AssignedTask task, EngineException taken, CancellationToken ct)
-    {
-        var existing = await node.Engine.Containers.InspectAsync(task.ContainerName, ct);
-        var labels = existing.Config.Labels ?? new Dictionary<string, string>();
-        var isOurs = labels.GetValueOrDefault(GantryObjectLabels.Cluster) == node.ClusterId && GantryObjectLabels.TaskOf(labels) == task.Id;
-        return isOurs ? existing.Id : throw taken;
-    }
-
-    private async Task ConnectAsync(string container, NetworkAttachment attachment, CancellationToken ct)
-    {
-        try
-        {
-            await node.Engine.Networks.ConnectAsync(attachment.Network, container, ContainerCreateRequestBuilder.FurtherEndpoint(attachment), ct);
-        }
-        catch (EngineException joined) when (joined.Failure == EngineFailureReason.Refused && joined.Reason.Contains("already exists in network", StringComparison.Ordinal))
-        {
-            // Already done before a crash.
-        }
-    }
-
     // Nothing in the compose file shows that the service is tied to a node.
     private static IEnumerable<string> DescribeImageVolumes(AssignedTask task, ImageDetails image) =>
         from path in GetAnonymousPaths(task, image)
         where AnonymousVolume.FindMount(task.Container, path) is null
         select $"The image has a volume at {path}, and the service mounts nothing there: each replica keeps its data in a volume of its own, and stays on the node that has it. If the data is not needed, mount a tmpfs at this path.";
-
-    private List<string> Resolvers(AssignedTask task) =>
-        [.. task.Container.Networks.Select(n => node.Networks.GatewayOf(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];
 
     // A pinned id has no tag, so lists of containers would show a bare hash. Use the name while it still refers to that image.
     private static string NameOrId(AssignedTask task, ImageDetails image)
@@ -163,10 +114,6 @@ internal sealed partial class TaskPreparer(TaskRunnerContext node, ILogger log)
         var name = ImageReferenceParser.NameOf(reference);
         return image.RepoDigests.FirstOrDefault(d => ImageReferenceParser.NameOf(d) == name) ?? image.Id;
     }
-
-    // The engine accepted a setting but ignores it: a limit that this kernel does not support, for example.
-    [LoggerMessage(LogLevel.Warning, "Docker created {Container} with a warning: {Warning}")]
-    private partial void LogWarned(string container, string warning);
 }
 
 /// <param name="ImageIdentity">Digest, or the image id if the image came from no registry.</param>

@@ -20,13 +20,14 @@ internal sealed partial class TaskRunner(
     private readonly TaskPreparer _preparation = new(node, log);
     private readonly ConnectionDrainer _drain = new(node, time);
     private readonly LifecycleHookRunner _hooks = new(node, time);
+    private readonly InitContainerRunner _init = new(node, () => started(task.Id), time, log);
+    private readonly InterruptibleStep _longStep = new();
     private readonly TaskHealthMonitor _probes = new(node.Probes, time, isAdopted: container is { Phase: ContainerPhase.Running });
     private readonly ClientAttachGate _client = new(time);
     private volatile AssignedTask _wanted = task;
     private volatile bool _isStale = container is not null and not { Phase: ContainerPhase.Created };
     private volatile bool _isProcessUnsure;
     private volatile bool _isMissed;
-    private volatile CancellationTokenSource? _preparing;
     private ObservedTaskContainer? _container = container;
     private ObservedTaskStatus _observed = new(task.Observed, time.GetUtcNow());
     private string? _lastOutput;
@@ -43,6 +44,9 @@ internal sealed partial class TaskRunner(
     /// <summary>The last known state of the container. Written only by the runner's own loop.</summary>
     public ObservedTaskContainer? Container => _container;
 
+    /// <summary>The addresses from which the task sends DNS queries.</summary>
+    public IReadOnlyList<TaskAddress> ClientAddresses => _init.Addresses ?? _container?.Addresses ?? [];
+
     /// <summary>The process ended while the engine was down: its exit must be read once the engine is back.</summary>
     public bool IsMissed => _isMissed;
 
@@ -55,10 +59,7 @@ internal sealed partial class TaskRunner(
         _wanted = wanted;
         if (wanted.Desired == before)
             return;
-
-        // A pull may take minutes, and its result is no longer needed.
-        if (wanted.Desired >= DesiredTaskState.Shutdown)
-            _preparing?.Cancel();
+        _longStep.SetStopping(wanted.Desired >= DesiredTaskState.Shutdown);
         _wake.Signal();
     }
 
@@ -114,7 +115,7 @@ internal sealed partial class TaskRunner(
             }
             catch (OperationCanceledException)
             {
-                // Only the preparation or post_start was cancelled: check the desired state again.
+                // Only a long step was interrupted: check the desired state again.
             }
             catch (Exception failure)
             {
@@ -175,19 +176,18 @@ internal sealed partial class TaskRunner(
         return Settle(settle);
     }
 
-    // Like a pull, a command may take for ever, and its result is not needed once the task is to stop.
-    private async Task<string?> RunPostStartAsync(CancellationToken ct)
+    private Task<string?> RunPostStartAsync(CancellationToken ct) =>
+        _longStep.RunAsync(token => _hooks.RunAsync("post_start", _wanted.Container.PostStart, _container, token), ct);
+
+    /// <returns>False if the task has failed.</returns>
+    private async Task<bool> RunPreStartAsync(CancellationToken ct)
     {
-        using var starting = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        _preparing = starting;
-        try
-        {
-            return _wanted.Desired >= DesiredTaskState.Shutdown ? null : await _hooks.RunAsync("post_start", _wanted.Container.PostStart, _container, starting.Token);
-        }
-        finally
-        {
-            _preparing = null;
-        }
+        void ReportStep(string text) => Report(_observed with { State = TaskState.Starting, Message = text, At = time.GetUtcNow() }, isUrgent: true);
+        if (await _longStep.RunAsync(token => _init.RunAsync(_wanted, ReportStep, token), ct) is not { } failure)
+            return true;
+        _observed = _observed with { LastOutput = failure.Output };
+        End(TaskState.Failed, failure.Message);
+        return false;
     }
 
     private async Task ReadOutputAsync(TaskRunnerStep.ReportState settle, CancellationToken ct)
@@ -256,14 +256,10 @@ internal sealed partial class TaskRunner(
     /// <returns>The start turn in which it was created, for the next step; null if it was not created.</returns>
     private async Task<IDisposable?> PrepareAsync(CancellationToken ct)
     {
-        using var preparing = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        _preparing = preparing;
         try
         {
-            if (_wanted.Desired >= DesiredTaskState.Shutdown)
-                return null;
             Report(_observed with { State = TaskState.Preparing, Message = "Preparing the container.", PullingSince = null }, isUrgent: false);
-            var prepared = await _preparation.RunAsync(_wanted, ReportProgress, ReportProblem, preparing.Token);
+            var prepared = await _longStep.RunAsync(token => _preparation.RunAsync(_wanted, ReportProgress, ReportProblem, token), ct);
             Failpoint.Pass("worker.after-create");
             _container = new ObservedTaskContainer(prepared.Id, ContainerPhase.Created);
             _observed = prepared.SeenBy(_observed with { State = TaskState.Preparing, PullingSince = null });
@@ -280,10 +276,6 @@ internal sealed partial class TaskRunner(
             End(TaskState.Rejected, stalled.Message);
             return null;
         }
-        finally
-        {
-            _preparing = null;
-        }
     }
 
     private async Task StartAsync(IDisposable? turn, CancellationToken ct)
@@ -295,7 +287,14 @@ internal sealed partial class TaskRunner(
             return;
         }
 
-        using var ownTurn = turn is null ? await node.Turns.TakeAsync(ct) : null;
+        // Other containers must not wait for the turn while init containers run.
+        var hasInit = _wanted.Container.PreStart.Count > 0;
+        if (hasInit)
+            turn?.Dispose();
+        if (hasInit && !await RunPreStartAsync(ct))
+            return;
+
+        using var ownTurn = turn is null || hasInit ? await node.Turns.TakeAsync(ct) : null;
         _observed = _observed with { State = TaskState.Starting };
         try
         {
@@ -313,6 +312,7 @@ internal sealed partial class TaskRunner(
 
     private async Task RemoveAsync(CancellationToken ct)
     {
+        await _init.RemoveAsync(_wanted, ct);
         try
         {
             await node.Engine.Containers.RemoveAsync(ContainerKey, force: true, volumes: true, ct);

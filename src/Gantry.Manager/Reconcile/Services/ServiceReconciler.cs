@@ -29,6 +29,7 @@ internal static class ServiceReconciler
             Reconcile(context, service);
         }
 
+        PreStartReconciler.Apply(context, service);
         if (service.IsRemoved)
             RemoveWhenEmpty(context, service);
     }

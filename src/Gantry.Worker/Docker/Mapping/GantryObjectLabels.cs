@@ -16,6 +16,9 @@ internal static class GantryObjectLabels
     public const string Service = "dev.gantry.service";
     public const string Slot = "dev.gantry.slot";
 
+    /// <summary>The id of the task that an init container belongs to. It has this label instead of <see cref="Task"/>.</summary>
+    public const string InitForTask = "dev.gantry.init-for-task";
+
     private const string StackNamespace = "com.docker.stack.namespace";
 
     public static Dictionary<string, string> Of(string clusterId, AssignedTask task)
@@ -36,6 +39,9 @@ internal static class GantryObjectLabels
         labels["com.docker.swarm.service.name"] = $"{task.Stack}_{task.Service}";
         return labels;
     }
+
+    public static Dictionary<string, string> CreateForInitContainer(string clusterId, AssignedTask task) =>
+        new() { [Cluster] = clusterId, [Stack] = task.Stack, [InitForTask] = $"{task.Id}" };
 
     public static Dictionary<string, string> Of(string clusterId, string? stack, IReadOnlyDictionary<string, string> fromFile)
     {
@@ -66,6 +72,6 @@ internal static class GantryObjectLabels
     }
 
     /// <summary>Null for a container without a valid task id.</summary>
-    public static TaskId? TaskOf(IReadOnlyDictionary<string, string> labels) =>
-        labels.TryGetValue(Task, out var text) && Gantry.Model.Ids.RandomId.TryParse(text, out var id) ? new TaskId(id) : null;
+    public static TaskId? TaskOf(IReadOnlyDictionary<string, string> labels, string label = Task) =>
+        labels.TryGetValue(label, out var text) && Gantry.Model.Ids.RandomId.TryParse(text, out var id) ? new TaskId(id) : null;
 }

@@ -1,0 +1,70 @@
+using Gantry.Model.Services;
+using Gantry.Model.Wire;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Worker.Tasks;
+
+/// <summary>Creates a container of a task and connects it to its networks. Idempotent.</summary>
+internal sealed partial class ContainerCreator(TaskRunnerContext node, ILogger log)
+{
+    /// <param name="image">By its name or id on this node.</param>
+    /// <returns>The container's id, and the engine's warnings about settings that it ignores.</returns>
+    /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
+    public async Task<(string Id, IReadOnlyList<string> Warnings)> CreateAsync(
+        AssignedTask task, string name, string image, Dictionary<string, string> labels, CancellationToken ct)
+    {
+        var networks = await node.Networks.AddressedAsync(task.Container.Networks, ct);
+        task = task with { Container = task.Container with { Networks = networks } };
+        var body = ContainerCreateRequestBuilder.For(task, node.ClusterId, image, Resolvers(task)) with { Labels = labels };
+        string id;
+        IReadOnlyList<string> warnings = [];
+        try
+        {
+            var created = await node.Engine.Containers.CreateAsync(name, body, platform: null, ct);
+            (id, warnings) = (created.Id, created.Warnings);
+            foreach (var warning in warnings)
+                LogWarned(name, warning);
+        }
+        catch (EngineException taken) when (taken.IsConflict)
+        {
+            id = await AdoptAsync(task, name, taken, ct);
+        }
+
+        // Engines before API 1.44 accept only one network at creation. The others are connected before the start, so
+        // that the process finds them all.
+        foreach (var attachment in task.Container.Networks.Skip(1))
+            await ConnectAsync(id, attachment, ct);
+        return (id, warnings);
+    }
+
+    // The create call succeeded but its response was lost: the name belongs to our own container.
+    private async Task<string> AdoptAsync(AssignedTask task, string name, EngineException taken, CancellationToken ct)
+    {
+        var existing = await node.Engine.Containers.InspectAsync(name, ct);
+        var labels = existing.Config.Labels ?? new Dictionary<string, string>();
+        var isOurs = labels.GetValueOrDefault(GantryObjectLabels.Cluster) == node.ClusterId
+            && (GantryObjectLabels.TaskOf(labels) ?? GantryObjectLabels.TaskOf(labels, GantryObjectLabels.InitForTask)) == task.Id;
+        return isOurs ? existing.Id : throw taken;
+    }
+
+    private async Task ConnectAsync(string container, NetworkAttachment attachment, CancellationToken ct)
+    {
+        try
+        {
+            await node.Engine.Networks.ConnectAsync(attachment.Network, container, ContainerCreateRequestBuilder.FurtherEndpoint(attachment), ct);
+        }
+        catch (EngineException joined) when (joined.Failure == EngineFailureReason.Refused && joined.Reason.Contains("already exists in network", StringComparison.Ordinal))
+        {
+            // Already done before a crash.
+        }
+    }
+
+    private List<string> Resolvers(AssignedTask task) =>
+        [.. task.Container.Networks.Select(n => node.Networks.GatewayOf(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];
+
+    // The engine accepted a setting but ignores it: a limit that this kernel does not support, for example.
+    [LoggerMessage(LogLevel.Warning, "Docker created {Container} with a warning: {Warning}")]
+    private partial void LogWarned(string container, string warning);
+}

@@ -1,0 +1,119 @@
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Worker.Tasks;
+
+/// <summary>
+/// Runs the init containers (<c>pre_start</c>) of one task, one after the other. They are kept as long as the task's container, so
+/// that a restarted worker continues where it was and runs none of them twice.
+/// </summary>
+/// <param name="addressesChanged">Called when <see cref="Addresses"/> has changed.</param>
+internal sealed class InitContainerRunner(TaskRunnerContext node, Action addressesChanged, TimeProvider time, ILogger log)
+{
+    /// <summary>The addresses of the init container that runs now, by which the node's DNS server knows it; null if none runs.</summary>
+    public IReadOnlyList<TaskAddress>? Addresses { get; private set; }
+
+    /// <param name="task">Its container exists and has not started.</param>
+    /// <param name="progress">Called with the current step, for people.</param>
+    /// <returns>Null if all have succeeded.</returns>
+    /// <exception cref="EngineException">The engine does not answer. The call can be repeated.</exception>
+    public async Task<Failure?> RunAsync(AssignedTask task, Action<string> progress, CancellationToken ct)
+    {
+        foreach (var (index, step) in task.Container.PreStart.Index())
+        {
+            var name = $"{task.ContainerName}.pre-start-{index + 1}";
+            var title = $"pre_start step {index + 1} of {task.Container.PreStart.Count}";
+            progress($"Running {title}.");
+            try
+            {
+                await CreateAsync(task, step, name, ct);
+                if (await RunToEndAsync(name, ct) is not 0 and var code)
+                    return new Failure($"{title} exited with code {code}.", await ContainerOutputTailReader.ReadAsync(node.Engine, name, tty: false, time, ct));
+            }
+            catch (EngineException refused) when (refused.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
+            {
+                return new Failure($"{title} could not run: {refused.Message}", Output: null);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Stops and removes the task's init containers.</summary>
+    public async Task RemoveAsync(AssignedTask task, CancellationToken ct)
+    {
+        if (task.Container.PreStart.Count == 0)
+            return;
+        foreach (var container in await node.Engine.Containers.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.InitForTask}={task.Id}"), all: true, ct))
+        {
+            await node.Engine.Containers.StopAsync(container.Id, task.Container.EffectiveStopGracePeriod, ct);
+            await node.Engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, ct);
+        }
+    }
+
+    private static ContainerSpec BuildSpec(AssignedTask task, InitContainer step)
+    {
+        var (main, process) = (task.Container, step.Process);
+        var namespaces = new LinuxNamespaces { Network = main.Namespaces?.Network, User = main.Namespaces?.User };
+        return new ContainerSpec(step.Image ?? main.Image)
+        {
+            Command = process.Command.Count > 0 ? process.Command : null,
+            User = process.User,
+            WorkingDir = process.WorkingDir,
+            Privileged = process.Privileged,
+            Environment = process.Environment.UnionBy(main.Environment, variable => variable.Key).ToDictionary(),
+            VolumesFrom = task.ContainerName,
+            Networks = main.Networks,
+            Namespaces = task.HostContainer is { } host ? namespaces.Joining(host) : namespaces,
+            Dns = main.Dns,
+            ExtraHosts = main.ExtraHosts,
+            SecurityOpt = main.SecurityOpt,
+            Runtime = main.Runtime,
+            Limits = main.Limits,
+            Logging = main.Logging,
+            StopGracePeriod = main.StopGracePeriod,
+            HealthCheck = new HealthCheck(["NONE"]),
+        };
+    }
+
+    private async Task CreateAsync(AssignedTask task, InitContainer step, string name, CancellationToken ct)
+    {
+        var init = task with { Container = BuildSpec(task, step) };
+        init = init with { Container = await TaskPlaceholderExpander.FillAsync(init, node.Self, node.Engine, ct) };
+
+        // The tag of the task's image may name another one by now.
+        var image = init.Container.Image == task.Container.Image
+            ? (await node.Engine.Containers.InspectAsync(task.ContainerName, ct)).Image
+            : init.Container.Image;
+        await new ContainerCreator(node, log).CreateAsync(init, name, image, GantryObjectLabels.CreateForInitContainer(node.ClusterId, task), ct);
+    }
+
+    /// <returns>The exit code.</returns>
+    private async Task<int> RunToEndAsync(string name, CancellationToken ct)
+    {
+        if ((await InspectAsync(name, ct)).Phase == ContainerPhase.Created)
+            await node.StartOnSeveralNetworks(() => node.Engine.Containers.StartAsync(name, ct));
+        try
+        {
+            Addresses = (await InspectAsync(name, ct)).Addresses;
+            addressesChanged();
+            return (await node.Engine.Containers.WaitAsync(name, ct)).ExitCode;
+        }
+        finally
+        {
+            Addresses = null;
+            addressesChanged();
+        }
+    }
+
+    private async Task<ObservedTaskContainer> InspectAsync(string name, CancellationToken ct) =>
+        ObservedTaskContainer.From(await node.Engine.Containers.InspectAsync(name, ct));
+
+    /// <param name="Message">Which step failed and how, for people.</param>
+    /// <param name="Output">The last lines that it wrote; null if there are none.</param>
+    internal sealed record Failure(string Message, string? Output);
+}
