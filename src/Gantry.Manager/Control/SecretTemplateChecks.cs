@@ -43,7 +43,7 @@ internal static class SecretTemplateChecks
     private static string? Problem(TemplatePlaceholder placeholder, ServiceSpec service, SecretOrConfigMount grant) => placeholder switch
     {
         { Kind: TemplatePlaceholderKind.Unsupported } =>
-            ", which Gantry does not support. Templates can only have placeholders, such as {{.Task.Slot}}, {{env \"NAME\"}} or {{secret \"TARGET\"}}. Write braces as {{\"{{\"}}.",
+            ", which Gantry does not support. Templates can only have placeholders, such as {{.Task.Slot}}, {{env \"NAME\"}} or {{secret \"TARGET\"}}, and {{if}} … {{else}} … {{end}} with eq, ne, not, and, or. Write braces as {{\"{{\"}}.",
         { Kind: TemplatePlaceholderKind.Unclosed } => ", which is not closed. Write braces as {{\"{{\"}}.",
         { Kind: TemplatePlaceholderKind.Label } when grant.TemplateLabels?.ContainsKey(placeholder.Name) is not true =>
             $", but service '{service.Name}' has no such label. Add it under 'deploy.labels'.",

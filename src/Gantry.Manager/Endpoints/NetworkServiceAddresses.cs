@@ -165,7 +165,7 @@ internal sealed class ServiceTaskAddresses
 
     private static string HostnameOf(Snapshot state, ServiceTask task, IReadOnlyDictionary<NodeId, PublishedNode> nodes) =>
         task.NodeId is { } node && state.FindRevision(task.ServiceId, task.Revision)?.Container.Hostname is { } template
-            ? SwarmPlaceholderExpander.Fill(template, AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, node, nodes[node].Name))
+            ? SwarmPlaceholderExpander.Expand(template, AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, node, nodes[node].Name))
             : "";
 
     /// <summary>Ordered by slot, or by node for a global service.</summary>

@@ -6,7 +6,7 @@ namespace Gantry.Model.Services;
 
 /// <summary>
 /// The value of a secret or config that is expanded for each task (compose: <c>template_driver: golang</c>). It has
-/// Swarm's placeholders, but is no Go program: see <see cref="TemplatePlaceholderKind"/>. Bytes outside of placeholders are kept
+/// Swarm's placeholders and conditions, but is no Go program: see <see cref="TemplatePlaceholderKind"/>. Bytes outside of placeholders are kept
 /// as they are. source: swarmkit template/context.go, Go text/template/parse/lex.go
 /// </summary>
 public sealed partial class SecretOrConfigTemplate
@@ -22,7 +22,11 @@ public sealed partial class SecretOrConfigTemplate
     {
     }
 
-    public IEnumerable<TemplatePlaceholder> Placeholders => _parts.Select(p => p.Then).OfType<TemplatePlaceholder>();
+    /// <summary>The placeholders of all branches, and the values in conditions.</summary>
+    public IEnumerable<TemplatePlaceholder> Placeholders => _parts.Select(p => p.Then).OfType<TemplatePlaceholder>().Concat(Operands);
+
+    /// <summary>The values in conditions.</summary>
+    internal IEnumerable<TemplatePlaceholder> Operands => _parts.SelectMany(p => p.Then?.Condition?.Operands ?? []);
 
     public static SecretOrConfigTemplate Parse(ReadOnlySpan<byte> value)
     {
@@ -46,14 +50,19 @@ public sealed partial class SecretOrConfigTemplate
         }
 
         template._parts.Add((text[at..], null));
+        template.RejectUnmatched();
         return template;
     }
 
-    /// <param name="valueOf">Called for every placeholder, in order.</param>
+    /// <param name="valueOf">Called for every value in a condition, then for the placeholders of the branches that apply.</param>
     public async Task<byte[]> ExpandAsync(Func<TemplatePlaceholder, Task<byte[]>> valueOf)
     {
+        var operands = new Dictionary<TemplatePlaceholder, string>();
+        foreach (var operand in Operands)
+            operands[operand] = Encoding.Latin1.GetString(await valueOf(operand));
+
         using var expanded = new MemoryStream();
-        foreach (var (text, then) in _parts)
+        foreach (var (text, then) in SelectParts(operand => operands[operand]))
         {
             expanded.Write(Encoding.Latin1.GetBytes(text));
             if (then is not null)
@@ -61,6 +70,62 @@ public sealed partial class SecretOrConfigTemplate
         }
 
         return expanded.ToArray();
+    }
+
+    /// <returns>The text of the branches that apply, with their placeholders not yet expanded.</returns>
+    internal string ResolveConditions(Func<TemplatePlaceholder, string> getValue) =>
+        string.Concat(SelectParts(getValue).Select(part => Utf8(part.Text) + part.Then switch
+        {
+            null => "",
+            { Kind: TemplatePlaceholderKind.Text } quoted => quoted.Name,
+            { Written: var written } => Open + written.Trim('{', '}').Trim('-') + Close,
+        }));
+
+    private IEnumerable<(string Text, TemplatePlaceholder? Then)> SelectParts(Func<TemplatePlaceholder, string> getValue)
+    {
+        // IsDecided: no later branch of this `if` applies.
+        var outer = new Stack<(bool IsActive, bool IsDecided)>();
+        var (isActive, isDecided) = (true, true);
+        foreach (var (text, then) in _parts)
+        {
+            var isControl = then?.Kind is TemplatePlaceholderKind.If or TemplatePlaceholderKind.Else or TemplatePlaceholderKind.End;
+            if (isActive)
+                yield return (text, isControl ? null : then);
+            if (then is { Kind: TemplatePlaceholderKind.If })
+            {
+                outer.Push((isActive, isDecided));
+                isDecided = !isActive;
+            }
+
+            if (then is { Kind: TemplatePlaceholderKind.End })
+            {
+                (isActive, isDecided) = outer.Pop();
+            }
+            else if (isControl)
+            {
+                isActive = !isDecided && then!.Condition?.IsTrue(getValue) is not false;
+                isDecided |= isActive;
+            }
+        }
+    }
+
+    // An `if` without an `end`, or an `else` or `end` without an `if`.
+    private void RejectUnmatched()
+    {
+        var open = new Stack<int>();
+        var unmatched = new List<int>();
+        foreach (var (index, kind) in _parts.Select(part => part.Then?.Kind).Index())
+        {
+            if (kind is TemplatePlaceholderKind.If)
+                open.Push(index);
+            else if (kind is TemplatePlaceholderKind.Else or TemplatePlaceholderKind.End && open.Count == 0)
+                unmatched.Add(index);
+            else if (kind is TemplatePlaceholderKind.End)
+                open.Pop();
+        }
+
+        foreach (var index in unmatched.Concat(open))
+            _parts[index] = (_parts[index].Text, _parts[index].Then! with { Kind = TemplatePlaceholderKind.Unsupported });
     }
 
     /// <returns>Where the placeholder's closing braces are; braces in quotes and comments do not count. -1 when there are none.</returns>
@@ -76,6 +141,18 @@ public sealed partial class SecretOrConfigTemplate
     private static TemplatePlaceholder Read(string inner, string written, int line)
     {
         var (text, shown) = (Utf8(inner), Utf8(written));
+        if (text is "else" or "end")
+            return new TemplatePlaceholder(text == "end" ? TemplatePlaceholderKind.End : TemplatePlaceholderKind.Else, "", shown, line);
+        if (Branch().Match(text) is not { Success: true } branch)
+            return ReadValue(text, shown, line);
+        return new TemplatePlaceholder(branch.Groups["else"].Success ? TemplatePlaceholderKind.Else : TemplatePlaceholderKind.If, "", shown, line)
+        {
+            Condition = TemplateCondition.Parse(text[branch.Length..], operand => ReadValue(operand, shown, line)),
+        };
+    }
+
+    private static TemplatePlaceholder ReadValue(string text, string shown, int line)
+    {
         if (text.StartsWith("/*", StringComparison.Ordinal) && text.EndsWith("*/", StringComparison.Ordinal))
             return new TemplatePlaceholder(TemplatePlaceholderKind.Text, "", shown, line);
         if (SwarmPlaceholderExpander.Fields.Contains(text))
@@ -98,6 +175,9 @@ public sealed partial class SecretOrConfigTemplate
 
     private static string Utf8(string bytes) => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(bytes));
 
+    [GeneratedRegex(@"\A(?<else>else\s+)?if\b\s*")]
+    private static partial Regex Branch();
+
     [GeneratedRegex(@"\G(?:-[ \t\r\n])?/\*")]
     private static partial Regex CommentStart();
 
@@ -113,6 +193,9 @@ public sealed partial class SecretOrConfigTemplate
 /// <param name="Line">1-based.</param>
 public sealed record TemplatePlaceholder(TemplatePlaceholderKind Kind, string Name, string Written, int Line)
 {
+    /// <summary>Of <c>if</c> and <c>else if</c>; null for all others.</summary>
+    public TemplateCondition? Condition { get; init; }
+
     /// <returns>The secret or config that it refers to; null when the container has none at this target, or it refers to something else.</returns>
     public (SecretKind Kind, SecretOrConfigMount Grant)? GrantIn(ContainerSpec container)
     {
@@ -152,4 +235,11 @@ public enum TemplatePlaceholderKind
 
     /// <summary>Text in quotes, for example to write braces; or a comment, which is empty.</summary>
     Text,
+
+    If,
+
+    /// <summary><c>else</c>, or <c>else if</c> with a condition.</summary>
+    Else,
+
+    End,
 }

@@ -29,6 +29,8 @@ public static partial class SwarmPlaceholderExpander
     /// <returns>The first template that cannot be expanded, as written; null when all can.</returns>
     public static string? FirstUnknown(string text)
     {
+        if (ParseConditional(text) is { } template)
+            return template.Placeholders.FirstOrDefault(placeholder => !IsSupported(placeholder))?.Written;
         string? unknown = null;
         Replace(text, (written, inner) =>
         {
@@ -42,7 +44,7 @@ public static partial class SwarmPlaceholderExpander
     /// <summary>Names of the service labels that the text refers to.</summary>
     public static IReadOnlyList<string> LabelsIn(string text)
     {
-        var labels = new List<string>();
+        var labels = FindOperands(text, TemplatePlaceholderKind.Label).ToList();
         Replace(text, (written, inner) =>
         {
             if (LabelIn(inner) is { } label)
@@ -52,12 +54,19 @@ public static partial class SwarmPlaceholderExpander
         return labels;
     }
 
-    public static string FillLabels(string text, IReadOnlyDictionary<string, string> labels) =>
-        Replace(text, (written, inner) => LabelIn(inner) is { } label && labels.TryGetValue(label, out var value) ? value : written);
+    /// <summary>Replaces labels by their values, also in conditions. If these depend on nothing else, they are decided.</summary>
+    public static string FillLabels(string text, IReadOnlyDictionary<string, string> labels)
+    {
+        if (!FindOperands(text, TemplatePlaceholderKind.Field).Any())
+            text = ResolveConditions(text, labels);
+        return Replace(text, (written, inner) => LabelIn(inner) is { } label
+            ? labels.GetValueOrDefault(label, written)
+            : Label().Replace(written, match => labels.TryGetValue(match.Groups["name"].Value, out var value) ? $"`{value}`" : match.Value));
+    }
 
     public static bool Holds(string text, string field)
     {
-        var isHeld = false;
+        var isHeld = FindOperands(text, TemplatePlaceholderKind.Field).Contains(field);
         Replace(text, (written, inner) =>
         {
             isHeld |= inner == field;
@@ -69,6 +78,23 @@ public static partial class SwarmPlaceholderExpander
     /// <param name="values">Values by field, see <see cref="Fields"/>. Other templates are left unchanged.</param>
     public static string Fill(string text, IReadOnlyDictionary<string, string> values) =>
         Replace(text, (written, inner) => values.GetValueOrDefault(inner) ?? written);
+
+    /// <summary>Like <see cref="Fill"/>, but first keeps of each <c>if</c> the branch that applies to these values.</summary>
+    public static string Expand(string text, IReadOnlyDictionary<string, string> values) => Fill(ResolveConditions(text, values), values);
+
+    private static string ResolveConditions(string text, IReadOnlyDictionary<string, string> values) =>
+        ParseConditional(text)?.ResolveConditions(p => p.Kind == TemplatePlaceholderKind.Text ? p.Name : values.GetValueOrDefault(p.Name, "")) ?? text;
+
+    // An `else` or `end` does not show for which program it is meant. So a text with a condition of Swarm is Swarm's as a whole.
+    private static SecretOrConfigTemplate? ParseConditional(string text) =>
+        text.Contains(Open, StringComparison.Ordinal) && Condition().IsMatch(text) ? SecretOrConfigTemplate.Parse(Encoding.UTF8.GetBytes(text)) : null;
+
+    private static IEnumerable<string> FindOperands(string text, TemplatePlaceholderKind kind) =>
+        (ParseConditional(text)?.Operands ?? []).Where(operand => operand.Kind == kind).Select(operand => operand.Name);
+
+    private static bool IsSupported(TemplatePlaceholder placeholder) => placeholder.Kind
+        is TemplatePlaceholderKind.Field or TemplatePlaceholderKind.Label or TemplatePlaceholderKind.Text
+        or TemplatePlaceholderKind.If or TemplatePlaceholderKind.Else or TemplatePlaceholderKind.End;
 
     private static string Replace(string text, Func<string, string, string> valueOf)
     {
@@ -95,11 +121,14 @@ public static partial class SwarmPlaceholderExpander
     }
 
     /// <returns>The name of the service's label that a template stands for; null when it stands for something else.</returns>
-    internal static string? LabelIn(string inner) => Label().Match(inner) is { Success: true } match ? match.Groups["name"].Value : null;
+    internal static string? LabelIn(string inner) => Label().Match(inner) is { Success: true } match && match.Length == inner.Length ? match.Groups["name"].Value : null;
+
+    [GeneratedRegex(@"\{\{-?\s*(?:else\s+)?if\b[^{}]*[\s(]\.(?:Service|Node|Task)\b")]
+    private static partial Regex Condition();
 
     [GeneratedRegex(@"(?:\A|[\s(])\.(?:Service|Node|Task)\b")]
     private static partial Regex OfSwarm();
 
-    [GeneratedRegex(@"\A(?:\.Service\.Labels\.(?<name>[A-Za-z0-9_]+)|index\s+\.Service\.Labels\s+(?:""(?<name>[^""\\]+)""|`(?<name>[^`]+)`))\z")]
+    [GeneratedRegex(@"(?:\.Service\.Labels\.(?<name>[A-Za-z0-9_]+)|index\s+\.Service\.Labels\s+(?:""(?<name>[^""\\]+)""|`(?<name>[^`]+)`))")]
     private static partial Regex Label();
 }

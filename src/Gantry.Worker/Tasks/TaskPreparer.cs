@@ -147,14 +147,14 @@ internal static class TaskPlaceholderExpander
         }
 
         var values = await ValuesAsync(task, self, engine, ct);
-        var hostname = spec.Hostname is { } template ? SwarmPlaceholderExpander.Fill(template, values) : null;
+        var hostname = spec.Hostname is { } template ? SwarmPlaceholderExpander.Expand(template, values) : null;
         if (hostname?.Length > ContainerSpec.LongestHostname)
             throw EngineException.Refused(null, new EngineCallDescription("create the container"), $"its hostname {hostname} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.LongestHostname}");
         return spec with
         {
             Hostname = hostname,
-            Environment = spec.Environment.ToDictionary(e => e.Key, e => SwarmPlaceholderExpander.Fill(e.Value, values)),
-            Mounts = [.. spec.Mounts.Select(m => IsFilled(m) ? m with { Source = SwarmPlaceholderExpander.Fill(m.Source ?? "", values) } : m)],
+            Environment = spec.Environment.ToDictionary(e => e.Key, e => SwarmPlaceholderExpander.Expand(e.Value, values)),
+            Mounts = [.. spec.Mounts.Select(m => IsFilled(m) ? m with { Source = SwarmPlaceholderExpander.Expand(m.Source ?? "", values) } : m)],
         };
     }
 
