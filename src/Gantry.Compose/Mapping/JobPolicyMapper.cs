@@ -114,7 +114,7 @@ internal static class CronPolicyMapper
         return draft.Value;
     }
 
-    private static string ReadSchedule(YamlValue value)
+    public static string ReadSchedule(YamlValue value)
     {
         if (value.Word() is not { } text)
             return "";
@@ -133,7 +133,7 @@ internal static class CronPolicyMapper
         return text;
     }
 
-    private static string? ReadZone(YamlValue value)
+    public static string? ReadZone(YamlValue value)
     {
         if (value.Word() is { } name && CronSchedule.FindZone(name) is null)
             value.Error("bad_schedule", $"{value.Path}: unknown time zone {value.Shown}.", "Use a name such as Europe/Berlin. If the name is correct, install the package tzdata on the server. The default is UTC.");

@@ -21,6 +21,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         var scope = new DeclaredStackResources(stackName, bundle, ReadNetworks(top.Networks), ReadVolumes(top.Volumes), ReadSecrets(top.Secrets), ReadConfigs(top.Configs), log);
         var all = ReadServices(top.Services, scope);
         var active = all.Values.Where(s => s.IsActive(bundle.Profiles)).ToDictionary(s => s.Name);
+        CronJobLabelMapper.Apply(active.Values);
         foreach (var waited in active.Values.SelectMany(s => s.DependsOn).Where(d => d.Dependency.Condition is DependencyCondition.CompletedSuccessfully))
         {
             if (active.TryGetValue(waited.Dependency.Service, out var job))
