@@ -112,7 +112,7 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
         if (_read.TryGetValue(file.Path, out var known))
             return known;
         var full = Path.GetFullPath(file.Path, folder);
-        if (!allowsOutside && !SymbolicLinkResolver.IsInside(folder, full))
+        if (!allowsOutside && !SymbolicLinkResolver.IsInside(folder, full) && !IsInRepository(full))
         {
             throw new CliException(
                 ExitCode.Validation,
@@ -122,6 +122,16 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
 
         // Reading the bundle reports which line refers to the missing file.
         return _read[file.Path] = File.Exists(full) ? new BundleFile(file.Path, await ComposeProjectFileReader.ReadAsync(NameOf(file.Kind), file.Path, full, ct)) : null;
+    }
+
+    // Not what git keeps for itself, where CI systems store tokens, and not a home directory that is under version control.
+    private bool IsInRepository(string path)
+    {
+        var root = folder;
+        while (root is not null && !Path.Exists(Path.Combine(root, ".git")))
+            root = Path.GetDirectoryName(root);
+        return root is not null && SymbolicLinkResolver.IsInside(root, path) && !SymbolicLinkResolver.IsInside(Path.Combine(root, ".git"), path)
+            && !(find("HOME") is { Length: > 0 } home && SymbolicLinkResolver.IsInside(root, Path.Combine(home, ".ssh")));
     }
 
     private static string NameOf(ReferencedFileKind kind) => kind switch
