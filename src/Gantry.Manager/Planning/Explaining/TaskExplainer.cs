@@ -140,6 +140,12 @@ internal static class TaskExplainer
             return ("The node of this task was removed.", null);
         if (node.State != NodeState.Ready)
             return ($"The task's node {node.Name} is unreachable.", "Check the node: gantry node ls");
+        if (task is { State: TaskState.Ready, RunsSharedPreStart: null }
+            && state.TasksOf(task.ServiceId).FirstOrDefault(t => t is { RunsSharedPreStart: true, State: < TaskState.Running }) is { } first)
+        {
+            return ($"The task is waiting for {first.Name} to finish pre_start.", $"To see its progress: gantry explain {first.Name}");
+        }
+
         if (task.Observed.PullingSince is { } since)
             return ($"Node {node.Name} has been pulling the image since {since:HH:mm:ss} UTC: {Sentence(task.Observed.Message)}", ImagePullFailureAdvisor.For(state, task, node));
         return ($"Node {node.Name} accepted the task at {task.Observed.At:HH:mm:ss} UTC: {Sentence(task.Observed.Message)}", null);

@@ -23,7 +23,7 @@ internal static class PreStartReconciler
     private static void Decide(Transaction tx, List<ServiceTask> tasks)
     {
         var waiting = tasks.Where(t => t is { IsLive: true, RunsSharedPreStart: null });
-        if (tasks.Exists(t => t.Observed.StartedAt is not null || t.RunsSharedPreStart is false))
+        if (tasks.Exists(t => t.HasWorked || t.Observed.StartedAt is not null || t.RunsSharedPreStart is false))
         {
             foreach (var task in waiting.TakeWhile(_ => !tx.IsFull))
                 tx.Put(task with { RunsSharedPreStart = false });
