@@ -19,7 +19,8 @@ internal sealed record EncryptedSecretValue(SecretKind Kind, string Name, byte[]
 internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
 {
     /// <summary>As in Swarm: larger files belong into an image or a volume.</summary>
-    private const int MostBytes = 500 * 1024;
+    private const int MaxSecretBytes = 500 * 1024;
+    private const int MaxConfigBytes = 1000 * 1024;
 
     /// <param name="problems">Gets one sentence for each value that is missing or too large.</param>
     public IReadOnlyList<EncryptedSecretValue> Read(StackSpec stack, Bundle bundle, List<string> problems)
@@ -53,9 +54,10 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
     }
 
     /// <returns>For people; null when the value is small enough.</returns>
-    public static string? TooLarge(SecretKind kind, string name, byte[] value) => value.Length > MostBytes
-        ? $"The {SecretKindNames.Of(kind)} {name} has {value.Length} bytes; the limit is {MostBytes}. Put large files into an image or a volume."
-        : null;
+    public static string? TooLarge(SecretKind kind, string name, byte[] value) =>
+        (kind == SecretKind.Config ? MaxConfigBytes : MaxSecretBytes) is var limit && value.Length > limit
+            ? $"The {SecretKindNames.Of(kind)} {name} has {value.Length} bytes; the limit is {limit}. Put large files into an image or a volume."
+            : null;
 
     public EncryptedSecretValue Draft(SecretKind kind, string name, byte[] value) => new(kind, name, box.Seal(value), box.Fingerprint(value));
 
