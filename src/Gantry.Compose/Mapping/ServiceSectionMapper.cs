@@ -51,7 +51,7 @@ internal static class ServiceSectionMapper
             ["group_add"] = static (s, v) => s.Container = s.Container with { GroupAdd = [.. v.Items().Select(i => i.Anything()).OfType<string>()] },
             ["healthcheck"] = static (s, v) => s.Container = s.Container with { HealthCheck = HealthCheckMapper.Read(v) },
             ["hostname"] = static (s, v) => s.Container = s.Container with { Hostname = ContainerSettingParser.Hostname(v) },
-            ["image"] = static (s, v) => s.Container = s.Container with { Image = ContainerSettingParser.Image(v) ?? "" },
+            ["image"] = ReadImage,
             ["init"] = static (s, v) => s.Container = s.Container with { Init = v.Bool() },
             ["ipc"] = LinuxNamespaceMapper.ReadIpcMode,
             ["label_file"] = LabelMapper.ReadFiles,
@@ -103,6 +103,13 @@ internal static class ServiceSectionMapper
             ["x-gantry"] = static (s, v) => GantryExtensionMapper.Table.Read(v, s),
         },
         "cpu_count", "cpu_percent", "credential_spec", "external_links", "isolation", "models", "provider");
+
+    // A service that is built needs no name for its image, so the variable that holds one may be unset.
+    private static void ReadImage(ServiceDeclaration service, YamlValue value)
+    {
+        if (!value.IsEmptyText || (service.Value.Node as YamlNode.Mapping)?["build"] is null or { IsNull: true })
+            service.Container = service.Container with { Image = ContainerSettingParser.Image(value) ?? "" };
+    }
 
     private static void ReadRefreshInterval(ServiceDeclaration service, YamlValue value)
     {
