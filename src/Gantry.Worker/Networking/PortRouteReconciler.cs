@@ -163,6 +163,8 @@ internal sealed partial class PortRouteReconciler
         {
             await ReplaceAsync(script, bridges, GuardedBridges(listing), ct);
             _listing = await ListAsync(ct);
+            if (ConntrackTimeouts.TryKeepHalfClosed() is { } problem)
+                LogTimeoutKept(problem);
             ForgetStaleFlows(wanted);
         }
 
@@ -262,6 +264,9 @@ internal sealed partial class PortRouteReconciler
 
     [GeneratedRegex("^[a-z0-9_]{1,20}$")]
     private static partial Regex Suffix();
+
+    [LoggerMessage(LogLevel.Warning, "Half-closed connections to services end after 60 s, because the kernel's timeout cannot be raised: {Reason}")]
+    partial void LogTimeoutKept(string reason);
 
     [LoggerMessage(LogLevel.Debug, "Updated {Count} UDP flows for the new routes")]
     partial void LogForgotten(int count);
