@@ -76,17 +76,22 @@ install() {
   apt_get install -y --no-install-recommends "${missing[@]}"
 }
 
-# S3 storage for the test of backups. Debian's rclone is too old to serve it, conda-forge's is not.
-install_s3_server() {
-  [[ "$(rclone serve --help 2>/dev/null)" != *" s3 "* ]] || return 0
+# Debian's rclone is too old to serve S3, and its Compose is not the one that Gantry is compared with.
+install_conda_tools() {
+  [[ "$(rclone serve --help 2>/dev/null)" == *" s3 "* ]] || install_from_conda rclone 1.73.3 rclone "the test of backups to S3"
+  command -v docker-compose-5.5.1 >/dev/null || install_from_conda docker-compose 5.5.1 docker-compose-5.5.1 "the comparison with Compose"
+}
+
+# install_from_conda PROGRAM VERSION COMMAND TEST
+install_from_conda() {
   if ! command -v micromamba >/dev/null; then
-    say "the test of backups to S3 is skipped: it needs rclone 1.65 or newer, or micromamba to install it"
+    say "$4 is skipped: it needs $1 $2 as the command $3, or micromamba to install it"
     return 0
   fi
-  say "installing rclone"
-  micromamba create -y -q -p /opt/rclone -c conda-forge rclone=1.73.3 >/dev/null ||
-    { say "the test of backups to S3 is skipped: micromamba could not install rclone"; return 0; }
-  ln -sf /opt/rclone/bin/rclone /usr/local/bin/rclone
+  say "installing $1"
+  micromamba create -y -q -p "/opt/$3" -c conda-forge "$1=$2" >/dev/null ||
+    { say "$4 is skipped: micromamba could not install $1"; return 0; }
+  ln -sf "/opt/$3/bin/$1" "/usr/local/bin/$3"
 }
 
 # Quiet unless it fails. Without systemd a package must not start its service (RUNLEVEL=1 says so to invoke-rc.d):

@@ -50,4 +50,21 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
 
         Assert.Contains("A: from the pipe", (await running).Out, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("repo/.git", "../common.env", 0)]
+    [InlineData("repo/.git", "../../common.env", 7)]
+    [InlineData("repo/.git", "../.git/common.env", 7)]
+    [InlineData("repo/app/.git", "../common.env", 7)]
+    [InlineData(".git", "../common.env", 7)]
+    public async Task An_env_file_may_be_anywhere_in_the_repository_unless_that_is_the_home_directory(string git, string file, int exitCode)
+    {
+        foreach (var folder in (string[])[".", "repo", git])
+            _project.Write($"{folder}/common.env", "A=b\n");
+        _project.Write("repo/app/compose.yaml", $"services: {{web: {{image: x, env_file: {file}}}}}\n");
+
+        var result = await new CliRun(home: _project.Path).RunAsync("config", "-f", "repo/app/compose.yaml");
+
+        Assert.Equal(exitCode, result.ExitCode);
+    }
 }

@@ -94,6 +94,11 @@ internal static class ComposeKeyRows
         ("services.*.x-gantry.ingress[].path", "x-gantry: {ingress: {path: /api, port: 81}}", "\"paths\":[\"/api\"]"),
         ("services.*.x-gantry.ingress[].paths", "x-gantry: {ingress: {paths: [/api, /v2], port: 81}}", "\"paths\":[\"/api\",\"/v2\"]"),
         ("services.*.x-gantry.ingress[].port", "x-gantry: {ingress: {port: 82}}", "\"ingress\":[{\"port\":82}]"),
+        ("services.*.x-gantry.ingress[].compress", "x-gantry: {ingress: {compress: true, port: 81}}", "\"compresses\":true"),
+        ("services.*.x-gantry.ingress[].cors_origins", "x-gantry: {ingress: {cors_origins: ['https://a.test'], port: 81}}", "\"corsOrigins\":[\"https://a.test\"]"),
+        ("services.*.x-gantry.ingress[].forward_auth", "x-gantry: {ingress: {forward_auth: {address: 'http://auth/check'}, port: 81}}", "\"forwardAuth\":"),
+        ("services.*.x-gantry.ingress[].forward_auth.address", "x-gantry: {ingress: {forward_auth: {address: 'http://auth/check'}, port: 81}}", "\"address\":\"http://auth/check\""),
+        ("services.*.x-gantry.ingress[].forward_auth.copy_headers", "x-gantry: {ingress: {forward_auth: {address: 'http://auth/check', copy_headers: [Remote-User]}, port: 81}}", "\"copyHeaders\":[\"Remote-User\"]"),
         ("services.*.x-gantry.ingress[].allow", "x-gantry: {ingress: {allow: 10.0.0.0/8, port: 81}}", "\"allow\":[\"10.0.0.0/8\"]"),
         ("services.*.x-gantry.ingress[].basic_auth", "x-gantry: {ingress: {basic_auth: users, port: 81}}", "\"basicAuth\":\"users\""),
         ("services.*.x-gantry.ingress[].deny", "x-gantry: {ingress: {deny: [192.0.2.1], port: 81}}", "\"deny\":[\"192.0.2.1/32\"]"),
@@ -258,8 +263,16 @@ internal static class ComposeKeyRows
         ("services.*.oom_score_adj", "oom_score_adj: -500", "\"memory\":{\"oomScoreAdj\":-500}"),
         ("services.*.pid", "pid: host", "\"namespaces\":{\"pid\":\"host\"}"),
         ("services.*.post_start", "post_start: [{command: ./migrate now}]", "\"postStart\":[{\"command\":[\"./migrate\",\"now\"]}]"),
+        ("services.*.pre_start", "pre_start: [{command: chown app /data}]", "\"preStart\":[{\"process\":{\"command\":[\"chown\",\"app\",\"/data\"]}}]"),
+        ("services.*.pre_start[].image", "pre_start: [{image: seed}]", "\"image\":\"seed\""),
+        ("services.*.pre_start[].per_replica", "pre_start: [{command: b, per_replica: true}]", "\"perReplica\":true"),
+        ("services.*.pull_refresh_after", "pull_policy: refresh\npull_refresh_after: 2h", "\"pullAfter\":"),
+        ("services.*.use_api_socket", "use_api_socket: true", "\"source\":\"/var/run/docker.sock\""),
+        ("services.*.networks.*.interface_name", "networks: {default: {interface_name: lan0}}", "\"interfaceName\":\"lan0\""),
+        ("services.*.volumes[].image", "volumes: [{type: image, source: assets, target: /b, image: {subpath: a}}]", "\"type\":\"image\""),
+        ("services.*.volumes[].image.subpath", "volumes: [{type: image, source: assets, target: /b, image: {subpath: a}}]", "\"subpath\":\"a\""),
         ("services.*.pre_stop", "pre_stop: [{command: [a]}]", "\"preStop\":[{\"command\":[\"a\"]}]"),
-        .. from key in new[] { "post_start", "pre_stop" }
+        .. from key in new[] { "post_start", "pre_start", "pre_stop" }
            from row in new[]
            {
                ("command", "command: [b]", "\"command\":[\"b\"]"),

@@ -47,12 +47,12 @@ public sealed class ComposeReaderTests
                 image: busybox:1.36
                 enviroment:
                   A: b
-                use_api_socket: true
+                cpu_count: 2
                 stop_grace_period: 5
             """).Problems();
 
         Assert.Equal(
-            ["4:5 unknown_key Did you mean `environment`?", "6:5 unsupported_key Mount the Docker socket: `volumes: [/var/run/docker.sock:/var/run/docker.sock]`. This gives the container root access to the node.", "7:24 bad_duration Add a unit, for example 5s."],
+            ["4:5 unknown_key Did you mean `environment`?", "6:5 unsupported_key Only supported for Windows containers: use `cpus`.", "7:24 bad_duration Add a unit, for example 5s."],
             problems.Select(p => $"{p.Line}:{p.Column} {p.Code} {p.Hint}"));
     }
 

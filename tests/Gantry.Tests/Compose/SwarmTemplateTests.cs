@@ -24,7 +24,10 @@ public sealed class SwarmTemplateTests
     [Theory]
     [InlineData("a{{.Task.Slott}}b", "{{.Task.Slott}}")]
     [InlineData("{{ .Node.Labels.a }}", "{{ .Node.Labels.a }}")]
-    [InlineData("{{if eq .Task.Slot \"1\"}}x{{end}}", "{{if eq .Task.Slot \"1\"}}")]
+    [InlineData("{{if eq .Task.Slot \"1\"}}x", "{{if eq .Task.Slot \"1\"}}")]
+    [InlineData("{{if eq .Task.Slot 1}}x{{end}}", "{{if eq .Task.Slot 1}}")]
+    [InlineData("{{if (eq .Task.Slot}}x{{end}}", "{{if (eq .Task.Slot}}")]
+    [InlineData("{{if .Task.Slot}}x{{end}}{{else}}", "{{else}}")]
     [InlineData("{{ .Task.Slot", "{{ .Task.Slot")]
     [InlineData("{{.Task}}", "{{.Task}}")]
     public void Tells_what_it_cannot_fill_in(string text, string unknown) => Assert.Equal(unknown, SwarmPlaceholderExpander.FirstUnknown(text));
@@ -55,4 +58,25 @@ public sealed class SwarmTemplateTests
 
         Assert.StartsWith("services.web.environment.B contains the template '{{.Task.Slott}}', which Gantry does not support.", problem.Message, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("v{{if eq .Task.Slot `1`}}a{{else if eq .Task.Slot \"2\"}}b{{else}}c{{end}}:80", "va:80 vb:80 vc:80")]
+    [InlineData("{{if eq .Task.Slot `1` `3`}}ü{{.Task.Slot}}{{else}}-{{end}}", "ü1 - ü3")]
+    [InlineData("{{if ne .Task.Slot `1`}}{{if not (eq .Task.Slot `2`)}}c{{else}}b{{end}}{{else}}a{{end}}", "a b c")]
+    [InlineData("x {{- if and (eq .Service.Labels.tier `db`) (or (eq .Task.Slot `2`) ``) -}} y {{- .Task.Slot -}} {{end}}", "x xy2 x")]
+    [InlineData("{{if eq (index .Service.Labels `tier`) `db`}}{{.Service.Labels.tier}}{{end}}", "db db db")]
+    [InlineData("{{if .Up}}{{.Task.Slot}}{{end}}", "{{if .Up}}1{{end}} {{if .Up}}2{{end}} {{if .Up}}3{{end}}")]
+    public void A_condition_is_decided_for_each_task(string template, string expected)
+    {
+        var text = ComposeText.Web($"environment: {{A: '{template}'}}\ndeploy: {{labels: {{tier: db}}}}").Service().Container.Environment["A"];
+
+        var values = Enumerable.Range(1, 3).Select(slot => SwarmPlaceholderExpander.Expand(text, new Dictionary<string, string> { [".Task.Slot"] = $"{slot}" }));
+
+        Assert.Null(SwarmPlaceholderExpander.FirstUnknown(text));
+        Assert.Equal(expected, string.Join(' ', values));
+    }
+
+    [Fact]
+    public void The_name_of_a_volume_cannot_depend_on_a_condition_about_the_task() => Assert.IsType<ComposeReadResult.ValidationFailure>(
+        ComposeText.Read("services: {web: {image: a, volumes: ['v:/v']}}\nvolumes: {v: {name: 'v{{if eq .Task.Slot `1`}}a{{end}}'}}"));
 }

@@ -63,6 +63,8 @@ public sealed class StackHostPrivilegeDetectorTests
         { Web("sysctls: {kernel.shmmax: 1}"), "services.web.sysctls: kernel.shmmax" },
         { Web("cgroup_parent: /x"), "services.web.cgroup_parent: /x" },
         { Web("runtime: other"), "services.web.runtime: other" },
+        { Web("pre_start: [{command: ['x'], privileged: true}]"), "services.web.pre_start.privileged: true" },
+        { Web("use_api_socket: true"), "/var/run/docker.sock" },
         { Web("post_start: [{command: ['x'], privileged: true}]"), "services.web.post_start.privileged: true" },
         { Web("pre_stop: [{command: ['x'], privileged: true}]"), "services.web.pre_stop.privileged: true" },
         { Web("networks: [n]") + "\nnetworks: {n: {external: true, name: host}}", "networks.host: not created by Gantry" },
@@ -389,6 +391,7 @@ public sealed class StackHostPrivilegeDetectorTests
     /// <summary>S51.</summary>
     [Theory]
     [InlineData("user: '1000:0', security_opt: [no-new-privileges]", true)]
+    [InlineData("user: '1000', security_opt: ['no-new-privileges:true'], pre_start: [{command: [x]}]", false)]
     [InlineData("user: '1000', security_opt: ['no-new-privileges:true'], post_start: [{command: [x]}]", true)]
     [InlineData("security_opt: [no-new-privileges]", false)]
     [InlineData("user: '00', security_opt: [no-new-privileges]", false)]

@@ -130,6 +130,7 @@ internal static class ContainerBodyRows
         ("dns.search", """{"dns":{"search":["example.com"]}}""", """{"HostConfig":{"DnsSearch":["example.com"]}}"""),
         ("dns.options", """{"dns":{"options":["ndots:2"]}}""", """{"HostConfig":{"DnsOptions":["ndots:2"]}}"""),
         ("expose", """{"expose":["80","7000-7001/udp"]}""", """{"ExposedPorts":{"80/tcp":{},"7000/udp":{},"7001/udp":{}}}"""),
+        ("mounts.subpath", """{"mounts":[{"type":"image","source":"assets","target":"/v","subpath":"a"}]}""", """{"HostConfig":{"Mounts":[{"Type":"image","Source":"assets","Target":"/v","ImageOptions":{"Subpath":"a"}}]}}"""),
         ("mounts.subpath", """{"mounts":[{"source":"shop_data","target":"/v","subpath":"a"}]}""", """{"HostConfig":{"Mounts":[{"Type":"volume","Source":"shop_data","Target":"/v","VolumeOptions":{"Subpath":"a"}}]}}"""),
         ("mounts.labels", """{"mounts":[{"target":"/v","labels":{"a":"b"}}]}""", """{"HostConfig":{"Mounts":[{"Type":"volume","Target":"/v","VolumeOptions":{"Labels":{"a":"b"}}}]}}"""),
         ("mounts.recursive", """{"mounts":[{"type":"bind","source":"/a","target":"/b","recursive":"disabled"}]}""", """{"HostConfig":{"Mounts":[{"Type":"bind","Source":"/a","Target":"/b","BindOptions":{"NonRecursive":true}}]}}"""),
@@ -139,6 +140,7 @@ internal static class ContainerBodyRows
         ("networks.linkLocalIps", """{"networks":[{"network":"n","aliases":[],"linkLocalIps":["169.254.8.7"]}]}""", """{"HostConfig":{"NetworkMode":"n"},"NetworkingConfig":{"EndpointsConfig":{"n":{"IPAMConfig":{"LinkLocalIPs":["169.254.8.7"]}}}}}"""),
         ("networks.macAddress", """{"networks":[{"network":"n","aliases":[],"macAddress":"02:42:ac:11:65:44"}]}""", """{"HostConfig":{"NetworkMode":"n"},"NetworkingConfig":{"EndpointsConfig":{"n":{}}},"MacAddress":"02:42:ac:11:65:44"}"""),
         ("networks.driverOptions", """{"networks":[{"network":"n","aliases":[],"driverOptions":{"a":"b"}}]}""", """{"HostConfig":{"NetworkMode":"n"},"NetworkingConfig":{"EndpointsConfig":{"n":{"DriverOpts":{"a":"b"}}}}}"""),
+        ("networks.interfaceName", """{"networks":[{"network":"n","aliases":[],"interfaceName":"lan0"}]}""", """{"HostConfig":{"NetworkMode":"n"},"NetworkingConfig":{"EndpointsConfig":{"n":{"DriverOpts":{"com.docker.network.endpoint.ifname":"lan0"}}}}}"""),
         ("networks.gatewayPriority", """{"networks":[{"network":"n","aliases":[],"gatewayPriority":0}]}""", """{"HostConfig":{"NetworkMode":"n"},"NetworkingConfig":{"EndpointsConfig":{"n":{"GwPriority":0}}}}"""),
 
         // Not the engine's: it is told what to run beside, pinned; the worker pulls and probes; our DNS answers aliases and asks the servers; the
@@ -186,6 +188,13 @@ internal static class ContainerBodyRows
         ("configs.mode", """{"configs":[{"source":"s","target":"/t","mode":256}]}""", "{}"),
         ("configs.templateLabels", """{"configs":[{"source":"s","target":"/t","templateLabels":{"a":"b"}}]}""", "{}"),
         // Run in the container, see TaskHooks.
+        ("preStart.image", """{"preStart":[{"process":{"command":["a"]},"image":"b"}]}""", "{}"),
+        ("preStart.perReplica", """{"preStart":[{"process":{"command":["a"]},"perReplica":true}]}""", "{}"),
+        ("preStart.process.command", """{"preStart":[{"process":{"command":["b"]}}]}""", "{}"),
+        ("preStart.process.user", """{"preStart":[{"process":{"command":["a"],"user":"5"}}]}""", "{}"),
+        ("preStart.process.workingDir", """{"preStart":[{"process":{"command":["a"],"workingDir":"/x"}}]}""", "{}"),
+        ("preStart.process.privileged", """{"preStart":[{"process":{"command":["a"],"privileged":true}}]}""", "{}"),
+        ("preStart.process.environment", """{"preStart":[{"process":{"command":["a"],"environment":{"A":"1"}}}]}""", "{}"),
         ("postStart.command", """{"postStart":[{"command":["b"]}]}""", "{}"),
         ("postStart.user", """{"postStart":[{"command":["a"],"user":"5"}]}""", "{}"),
         ("postStart.workingDir", """{"postStart":[{"command":["a"],"workingDir":"/x"}]}""", "{}"),

@@ -1,0 +1,74 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Gantry.ClusterTests.Testing;
+using Gantry.ClusterTests.Volumes;
+using Gantry.DockerTests.Testing;
+
+namespace Gantry.ClusterTests.Hosts;
+
+/// <summary>Requests whose client, ingress and services are on different machines.</summary>
+public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<VolumeCluster>
+{
+    private readonly string _stack = RandomStack.Named("cross");
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Traefik_labels_guard_a_route_with_an_auth_service_and_close_what_they_cannot_guard()
+    {
+        await lab.ApplyAsync(0, "deploy", _stack, """
+            services:
+              auth:
+                image: busybox:1.36
+                command: sh -c 'echo /:ana:open >/users; exec httpd -f -p 91 -c /users -h /etc'
+                stop_signal: SIGKILL
+                deploy: {placement: {constraints: [node.hostname == m1]}}
+              web:
+                image: busybox:1.36
+                command: httpd -f -h /etc
+                stop_signal: SIGKILL
+                deploy:
+                  placement: {constraints: [node.hostname == m2]}
+                  labels:
+                    traefik.http.routers.all.rule: Host(`guard.test`)
+                    traefik.http.routers.all.middlewares: login
+                    traefik.http.middlewares.login.forwardAuth.address: http://auth:91/hostname
+                    traefik.http.routers.adm.rule: Host(`guard.test`) && PathPrefix(`/hosts`)
+                    traefik.http.routers.adm.middlewares: admins@file
+                    traefik.http.services.web.loadBalancer.server.port: "80"
+            """);
+
+        await lab.WaitAsync(async () => await GetStatusAsync("hostname", "ana:open") == "200", "the user is let in");
+        Assert.Equal("401", await GetStatusAsync("hostname", "ana:wrong"));
+        Assert.Equal("403", await GetStatusAsync("hosts", "ana:open"));
+        await lab.RunAsync(0, "service", "scale", $"{_stack}_auth=0");
+        Assert.StartsWith("50", await GetStatusAsync("hostname", "ana:open"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_kernel_keeps_the_translation_of_a_half_closed_connection()
+    {
+        await lab.ApplyAsync(0, "deploy", _stack, """
+            services:
+              srv: {image: busybox:1.36, stop_signal: SIGKILL, command: nc -ll -p 7001 -e sleep 9999}
+              cli:
+                image: busybox:1.36
+                stop_signal: SIGKILL
+                command: sh -c 'while :; do echo | nc srv 7001; usleep 99999; done'
+                deploy: {placement: {constraints: [node.hostname == m2]}}
+            """);
+
+        var entry = Match.Empty;
+        await lab.WaitAsync(
+            async () => (entry = Regex.Match(await RunOnAsync("m2", "cat", "/proc/net/nf_conntrack"), @"(\d+) CLOSE_WAIT .* dport=7001")).Success,
+            "the client has closed its half");
+
+        Assert.True(TimeSpan.FromSeconds(int.Parse(entry.Groups[1].Value, CultureInfo.InvariantCulture)) > TimeSpan.FromDays(1), entry.Value);
+    }
+
+    private Task<string> GetStatusAsync(string path, string login) => RunOnAsync(
+        "m3", "curl", "-s", "-m", "30", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}", "-u", login, "-H", "Host: guard.test", $"http://127.0.0.1/{path}");
+
+    private async Task<string> RunOnAsync(string machine, params string[] command) =>
+        (await HostTool.TryRunAsync(Ct, [.. lab.GetMachine(machine).Network.Enter, .. command])).Output;
+}
