@@ -27,7 +27,7 @@ internal static class PlanBench
         [
             new Figure("create 20,000 replicas over 10,000", twice.Create / some.Create, Bound.AtMost, 2.2, "×"),
             new Figure("replace 20,000 replicas over 10,000", twice.Replace / some.Replace, Bound.AtMost, 2.2, "×"),
-            new Figure("replace 10,000 replicas", some.Replace, Bound.AtMost, 5, "s"),
+            new Figure("replace 10,000 replicas", some.Replace, Bound.AtMost, 1.1, "s"),
         ];
     }
 

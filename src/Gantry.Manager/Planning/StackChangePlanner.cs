@@ -38,6 +38,9 @@ internal static class ClusterConvergenceSimulator
     /// </summary>
     private const int MostGroups = 25;
 
+    /// <summary>Limits groups × slots: an update of more than 1,000 slots has fewer groups, but at least two.</summary>
+    private const int MaxSlotVisits = 25_000;
+
     /// <summary>Enough for a round that writes a new task for each slot, and whatever belongs to it.</summary>
     private const int OperationsPerSlot = 4;
 
@@ -49,7 +52,7 @@ internal static class ClusterConvergenceSimulator
         for (var round = 0; round < MostRounds; round++)
         {
             var deciding = Begin(state, limits);
-            ReconcileRound.Advance(deciding, look, now, ids, slotsAtATime: static slots => Math.Max(1, slots / MostGroups));
+            ReconcileRound.Advance(deciding, look, now, ids, slotsAtATime: GetGroupSize);
             var decided = deciding.State;
             var doing = Begin(decided, limits);
 
@@ -68,6 +71,8 @@ internal static class ClusterConvergenceSimulator
 
         return state;
     }
+
+    private static int GetGroupSize(int slots) => slots < MostGroups ? 1 : slots / Math.Clamp(MaxSlotVisits / slots, 2, MostGroups);
 
     // The real cluster needs several rounds for more tasks than a commit takes, and each round looks at all of them.
     private static Transaction Begin(Snapshot state, CommitSizeLimits limits)
