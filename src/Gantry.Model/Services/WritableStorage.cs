@@ -16,4 +16,15 @@ public static class WritableStorage
             return null;
         return GetAll(current).Concat(service.GetAnonymousPaths(current).Select(path => $"the volume at {path}")).FirstOrDefault();
     }
+
+    /// <returns>
+    /// The path at which the service writes to another volume than its previous version did, so that going back would hide what it
+    /// wrote. Null if there is none.
+    /// </returns>
+    public static string? FindSwitchedPath(ContainerSpec? previous, Service service) => (
+        from mount in service.Container.Mounts
+        where mount is { ReadOnly: false, Type: MountType.Volume or MountType.Bind }
+        from old in previous?.Mounts ?? []
+        where old.Target == mount.Target && old.Source != mount.Source && (old.Type is MountType.Volume || mount.Type is MountType.Volume)
+        select mount.Target).FirstOrDefault();
 }

@@ -59,6 +59,8 @@ internal static class KeptChangeFinder
             return null;
         if (WritableStorage.FindUpgraded(change.Previous?.Container, service) is { } storage)
             return $"its new image has started on {storage}, and an older one may not be able to read the data";
+        if (WritableStorage.FindSwitchedPath(change.Previous?.Container, service) is { } path)
+            return $"it has started on another volume at {path}, and the previous one lacks what it wrote since";
         return change.WasBroken ? "its previous version did not work" : null;
     }
 
