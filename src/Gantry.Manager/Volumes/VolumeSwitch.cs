@@ -16,10 +16,15 @@ internal sealed record VolumeSwitch(
     /// </summary>
     public bool NeedsConsent { get; init; }
 
+    /// <summary>Where the service mounts the present volume after the deploy; null if nowhere.</summary>
+    public string? NewPath { get; init; }
+
     /// <summary>Returns the warning of a deploy that makes this change.</summary>
     public string Describe()
     {
-        var replacement = Replacement is { Source: { } source } ? $"it mounts {source} there instead" : "that path starts empty";
+        if (NewPath is not null)
+            return $"{Service} gets the data of volume {Source} at {NewPath} instead of {Path}. Check that the program looks for it there.";
+        var replacement = Replacement is { Source: { } source } ? $"it mounts {source} there instead" : "the file mounts no named volume there";
         return $"{Service} no longer gets the data of volume {Source} at {Path}: {replacement}. "
             + "The data is not copied, and the volume is kept.";
     }

@@ -10,6 +10,19 @@ internal static class VolumeSwitchFinder
 {
     /// <param name="prune">Whether the deploy removes the services that the stack no longer names.</param>
     public static IEnumerable<VolumeSwitch> Find(Snapshot state, StackSpec stack, bool prune) =>
+        FindInDeployed(state, stack, prune).Concat(FindInAdded(state, stack));
+
+    // A service that was removed, alone or with its stack, has left its unnamed volumes.
+    private static IEnumerable<VolumeSwitch> FindInAdded(Snapshot state, StackSpec stack) =>
+        from spec in stack.Services
+        where !spec.Mode.IsJob && state.FindService(stack.Name, spec.Name) is not { IsRemoved: false }
+        from mount in spec.Container.Mounts.Where(mount => mount is { Type: MountType.Volume, Source: not null } && StartsEmpty(state, mount))
+        let source = AnonymousVolume.GetNameTemplate($"{stack.Name}_{spec.Name}", mount.Target)
+        let volumes = FindExisting(state, source)
+        where volumes.Count > 0
+        select new VolumeSwitch($"{stack.Name}_{spec.Name}", mount.Target, source, volumes, mount) { NeedsConsent = true };
+
+    private static IEnumerable<VolumeSwitch> FindInDeployed(Snapshot state, StackSpec stack, bool prune) =>
         from service in state.ServicesOf(stack.Name)
         where service is { IsRemoved: false, OneOffOf: null, FileSpec.Mode.IsJob: false }
         from mount in GetVolumeMounts(service).Where(mount => !mount.ReadOnly)
@@ -30,15 +43,25 @@ internal static class VolumeSwitchFinder
     private static VolumeSwitch? FindSwitch(Snapshot state, Service service, Mount mount, Service next)
     {
         var (source, path) = (mount.Source!, mount.Target.TrimEnd('/'));
-        var replacement = AnonymousVolume.FindMount(next.Container, path);
-        if (replacement?.Type == MountType.Tmpfs || next.GetVolumes(next.Container).Any(name => Overlap(name, source)))
+        var replacement = FindReplacement(state, next, path);
+        if (replacement is { Type: MountType.Tmpfs } || (replacement is { Source: { } name } && Overlap(name, source)))
             return null;
         if (FindExisting(state, source) is not { Count: > 0 } volumes)
             return null;
+        var newPath = GetVolumeMounts(next).FirstOrDefault(other => Overlap(other.Source!, source))?.Target;
         return new VolumeSwitch(next.FullName, path, source, volumes, replacement)
         {
-            NeedsConsent = !service.Container.VolumeNames().Contains(source) && StartsEmpty(state, replacement),
+            NewPath = newPath,
+            NeedsConsent = newPath is null && !service.Container.VolumeNames().Contains(source) && StartsEmpty(state, replacement),
         };
+    }
+
+    // Without a mount in the file, the path gets the unnamed volume that it had before.
+    private static Mount? FindReplacement(Snapshot state, Service next, string path)
+    {
+        var (mount, unnamed) = (AnonymousVolume.FindMount(next.Container, path), AnonymousVolume.GetNameTemplate(next.FullName, path));
+        var wasDeclared = mount is { Type: MountType.Volume, Source: null } || (mount is null && next.ImageVolumePaths.Contains(path));
+        return wasDeclared && FindExisting(state, unnamed).Count > 0 ? new Mount(MountType.Volume, unnamed, path) : mount;
     }
 
     // Gantry cannot know whether the user has copied the data to a host folder.

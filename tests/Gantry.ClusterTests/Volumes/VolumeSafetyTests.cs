@@ -91,4 +91,26 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
             return (await lab.RunAsync(exitCode, ["deploy", "-f", path, stack, "-y", .. options])).Errors;
         }
     }
+
+    [Fact]
+    public async Task A_stack_that_is_deployed_again_is_told_of_its_kept_data_and_prune_leaves_that()
+    {
+        var stack = RandomStack.Named("again");
+        await ApplyAsync(0, "deploy", "/d");
+        var (node, _) = await lab.WaitForTaskAsync(stack);
+        await lab.RunAsync(0, "stack", "rm", stack, "-y");
+
+        var kept = Regex.Match((await ApplyAsync(1, "deploy", "data:/d")).Errors, @"in volume (\S+)\. ").Groups[1].Value;
+        await lab.RunAsync(0, "deploy", "-f", lab.GetPath($"{stack}.yaml"), stack, "--allow-empty-volumes");
+        await lab.RunAsync(0, "volume", "backup", $"{stack}_data", lab.GetPath("next.tar"));
+        await lab.RunAsync(0, "volume", "restore", $"{stack}_next", lab.GetPath("next.tar"), "--node", node, "-y");
+
+        Assert.DoesNotContain(stack, (await lab.RunAsync(0, "volume", "prune", "-y")).Output, StringComparison.Ordinal);
+        Assert.Equal("start\nstop", await lab.RunOnEngineAsync(node, kept, "cat /d/log"));
+        Assert.Contains("at /typo instead of /d", $"{await ApplyAsync(0, "plan", "data:/typo")}", StringComparison.Ordinal);
+        await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
+
+        Task<CommandOutcome> ApplyAsync(int exitCode, string command, string mount) =>
+            lab.ApplyAsync(exitCode, command, stack, $"services: {{db: {{{VolumeCluster.Logger}, volumes: ['{mount}']}}}}\nvolumes: {{data: }}");
+    }
 }

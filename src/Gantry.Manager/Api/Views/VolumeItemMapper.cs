@@ -39,7 +39,7 @@ internal static class VolumeItemMapper
         return new VolumeItem(volume.Name, volume.Stack, volume.Spec.Driver, volume.Spec.External, GetNames(state, nodes), [.. users[volume.Name]])
         {
             Drift = ImageVolumeNetworkMapper.ByName(state, NetworkAndVolumeDriftDetector.Of(state, volume.Spec)),
-            Kept = volume is { Stack: null, Spec.External: false },
+            Kept = volume is { Stack: null, Spec.External: false } && !HasPrefixOfStack(state, volume.Name),
             StaleNodes = GetNames(state, volume.StaleNodes),
             Problem = VolumeProblem.Find(state, volume) is { } problem ? $"{problem.Reason} {problem.Fix}" : null,
             Move = volume.Move is not { } move ? null : new VolumeMoveItem(
@@ -50,15 +50,20 @@ internal static class VolumeItemMapper
     // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes report.
     private static VolumeItem? FindKept(Snapshot state, string name)
     {
-        var made = state.Nodes.SelectMany(node => (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver))).ToList();
+        var made = state.Nodes.SelectMany(node => (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver, v.Stack))).ToList();
         var byStaleness = made.ToLookup(m => m.Node.FindMarker(name)?.State == VolumeCopyState.Stale, m => m.Node.Id);
         var original = SetAsideVolumeName.FindOriginal(name) is { } copied ? state.FindVolume(copied) : null;
-        return made.Count == 0 ? null : new VolumeItem(name, original?.Stack, made[0].Driver, false, GetNames(state, byStaleness[false]), [])
+        var stack = original?.Stack ?? made.Select(m => m.Stack).FirstOrDefault(owner => owner is not null && state.FindStack(owner) is not null);
+        return made.Count == 0 ? null : new VolumeItem(name, stack, made[0].Driver, false, GetNames(state, byStaleness[false]), [])
         {
-            Kept = original is null,
+            Kept = original is null && stack is null && !(made[0].Stack is null && HasPrefixOfStack(state, name)),
             StaleNodes = GetNames(state, byStaleness[true]),
         };
     }
+
+    // A volume that was restored for the next deploy has no stack yet.
+    private static bool HasPrefixOfStack(Snapshot state, string volume) =>
+        state.Stacks.Any(stack => volume.StartsWith($"{stack.Name}_", StringComparison.Ordinal));
 
     private static List<string> GetNames(Snapshot state, IEnumerable<NodeId> nodes) => [.. nodes.Select(node => state.GetNodeName(node)).Order(StringComparer.Ordinal)];
 }
