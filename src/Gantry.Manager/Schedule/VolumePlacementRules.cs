@@ -53,7 +53,7 @@ internal static class VolumePlacementRules
     // Restoring or moving the data to another home would replace that of another slot.
     private static (string Reason, string Change) DescribeOtherHome(Volume volume, List<Node> homes, Node node)
     {
-        var refusal = VolumeFilter.DescribeRefusal(volume.Name, homes, node);
+        var refusal = VolumeFilter.DescribeRefusal(volume.Name, homes, node, isPerNode: true);
         return volume.FindHome(node.Id) is null ? refusal : (refusal.Reason, $"make {homes[0].Name} available, or add a node for this replica's copy of volume {volume.Name}");
     }
 
@@ -73,7 +73,11 @@ internal static class VolumePlacementRules
     {
         var name = use.Volume.Name;
         if (use.Volume.StaleNodes.Contains(node.Id))
-            return ($"has a stale copy of volume {name}", $"remove that copy (gantry volume rm {name} --node {node.Name})");
+        {
+            var copy = $"{name} --node {node.Name}";
+            return ($"has a stale copy of volume {name}", $"use that copy if it is this replica's (gantry volume use {copy}), or delete its data (gantry volume rm {copy})");
+        }
+
         if (use.Volume.FindHome(node.Id) is { } home)
             return use.GetSiblings(home).Count() < use.Capacity ? null : ($"its volume {name} belongs to {string.Join(", ", use.GetSiblings(home))}", "add a node");
         return use.Volume is { Spec.External: true, Homes.Count: > 0 } ? ($"does not have the external volume {name}", $"create volume {name} there") : null;

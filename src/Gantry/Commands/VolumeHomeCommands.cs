@@ -40,7 +40,7 @@ internal static class VolumeHomeCommands
                 session,
                 dryRun => ApiRequest.Post(GetPath(name, "reset", dryRun), new VolumeResetRequest(session.Get(node)), ApiJsonContext.Default.VolumeResetRequest),
                 $"Start the services of volume {name} without its data?",
-                $"Volume {name} {(session.IsDryRun ? "would be" : "was")} reset: its services start with an empty volume.",
+                $"Volume {name} {(session.IsDryRun ? "would be" : "was")} reset: the replicas that lost their data start with an empty volume.",
                 monitor: null,
                 ct);
         });

@@ -205,10 +205,11 @@ internal static class VolumeFilter
     }
 
     /// <summary>Says that the data of a volume is on other nodes than this one.</summary>
-    public static (string Reason, string Change) DescribeRefusal(string volume, List<Node> homes, Node node)
+    /// <param name="isPerNode">Each replica has its own data, so a stale copy may be that of another one.</param>
+    public static (string Reason, string Change) DescribeRefusal(string volume, List<Node> homes, Node node, bool isPerNode = false)
     {
         var names = string.Join(", ", homes.Select(n => n.Name).Order(StringComparer.Ordinal));
-        var useStale = node.VolumeCopies.Any(copy => copy.Name == volume && copy.State == Model.Volumes.VolumeCopyState.Stale)
+        var useStale = !isPerNode && node.VolumeCopies.Any(copy => copy.Name == volume && copy.State == Model.Volumes.VolumeCopyState.Stale)
             ? $" use the older data of the stale copy (gantry volume use {volume} --node {node.Name}),"
             : "";
         return homes.TrueForAll(n => n.State == NodeState.Down)
