@@ -24,14 +24,12 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
         var target = RequestTarget.FromRequest(httpContext).Rewrite(route);
         proxyRequest.RequestUri = new Uri(string.Concat(destinationPrefix, target.Path.AsSpan(1), target.Query), in Verbatim);
 
+        // YARP drops it (findings/yarp-drops-upgrade-insecure-requests.sh).
         var headers = httpContext.Request.Headers;
         if (headers.UpgradeInsecureRequests.Count > 0)
             SetHeader(proxyRequest, HeaderNames.UpgradeInsecureRequests, headers.UpgradeInsecureRequests);
         if (IsUpgrade(httpContext) && !route.Rule.IsH2c)
-        {
-            SetHeader(proxyRequest, HeaderNames.Connection, HeaderNames.Upgrade);
-            SetHeader(proxyRequest, HeaderNames.Upgrade, headers.Upgrade);
-        }
+            PassUpgrade(httpContext.Request, proxyRequest);
 
         foreach (var (name, value) in route.Rule.RequestHeaders)
         {
@@ -48,9 +46,6 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
         if (proxyResponse is null)
             return isCopied;
 
-        // YARP takes it for the proxy's own business (findings/yarp-drops-end-to-end-headers.sh).
-        if (proxyResponse.Headers.NonValidated.TryGetValues(HeaderNames.StrictTransportSecurity, out var policy))
-            httpContext.Response.Headers.StrictTransportSecurity = policy.ToArray();
         RouteHeaders.ApplyToResponse(httpContext, route.Rule);
         if (route.Rule.IsSticky && GetCookieName(route.Upstream) is var cookie && httpContext.Request.Cookies[cookie] != destination.Id)
         {
@@ -64,7 +59,18 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
         return isCopied;
     }
 
-    // YARP itself asks only for WebSocket and SPDY. Requests over h2c would no longer pass the checks of their routes.
+    // YARP adds the headers afterwards, but only for WebSocket and SPDY, and makes these requests GET.
+    private static void PassUpgrade(HttpRequest request, HttpRequestMessage proxyRequest)
+    {
+        proxyRequest.Method = HttpMethod.Parse(request.Method);
+        var protocol = request.Headers.Upgrade.ToString();
+        if (protocol.Equals("websocket", StringComparison.OrdinalIgnoreCase) || protocol.StartsWith("SPDY/", StringComparison.OrdinalIgnoreCase))
+            return;
+        SetHeader(proxyRequest, HeaderNames.Connection, HeaderNames.Upgrade);
+        SetHeader(proxyRequest, HeaderNames.Upgrade, protocol);
+    }
+
+    // Requests over h2c would no longer pass the checks of their routes.
     private static bool IsUpgrade(HttpContext http) => http.Request.Headers.Upgrade is { Count: > 0 } protocols
         && http.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true }
         && !protocols.ToString().Contains("h2", StringComparison.OrdinalIgnoreCase);
