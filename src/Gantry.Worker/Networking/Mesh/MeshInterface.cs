@@ -134,7 +134,12 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         var hasAddress = address.Contains($" {plan.Address}/32 ", StringComparison.Ordinal);
         if (hasAddress && ours.ToHashSet().SetEquals(wanted))
             return false;
-        await RunAsync(["address", "replace", $"{plan.Address}/32", "dev", device, "label", plan.IsEncrypted ? device : LoopbackLabel], ct);
+        var label = plan.IsEncrypted ? device : LoopbackLabel;
+
+        // A node that got another range must give up its earlier address. The kernel removes that one's routes with it.
+        if (!hasAddress)
+            await RunAsync(["-4", "address", "flush", "dev", device, "label", label], ct);
+        await RunAsync(["address", "replace", $"{plan.Address}/32", "dev", device, "label", label], ct);
         await RunAsync(["link", "set", device, "up"], ct);
         foreach (var route in ours.Except(wanted))
             await RunAsync(["route", "delete", .. route.Split(' ')], ct);
