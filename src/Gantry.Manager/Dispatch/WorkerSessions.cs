@@ -36,6 +36,8 @@ internal sealed class WorkerSessions(
 
     private readonly ConcurrentDictionary<NodeId, WorkerConnection> _lines = new();
     private readonly ConcurrentDictionary<NodeId, WorkerInstance> _greeted = new();
+    private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _reconnected = new(store.Current.Nodes
+        .ToDictionary(node => node.Id, _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
     private readonly DnsUpdateThrottle _pace = new(time);
     private readonly Lock _sharing = new();
     private int _isWaking;
@@ -77,6 +79,7 @@ internal sealed class WorkerSessions(
             before.End();
             return line;
         });
+        _reconnected.GetValueOrDefault(node)?.TrySetResult();
         if (Interlocked.Exchange(ref _isWaking, 1) == 0)
             _ = WakeAsync();
         using var open = CancellationTokenSource.CreateLinkedTokenSource(ct, line.Ended);
@@ -173,6 +176,10 @@ internal sealed class WorkerSessions(
     /// <exception cref="WorkerConnectionException">The node has no worker connected, or it does not answer.</exception>
     public async Task<Stream> OpenAsync(NodeId node, WorkerStreamRequest request, CancellationToken ct)
     {
+        // Just after the manager has started, a node is listed as ready before its worker has connected again.
+        if (store.Current.Find(node) is { State: NodeState.Ready } && _reconnected.TryGetValue(node, out var first))
+            await first.Task.WaitAsync(OpensWithin, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
         var name = store.Current.Find(node)?.Name ?? $"{node}";
         if (!_lines.TryGetValue(node, out var line))
             throw new WorkerConnectionException($"Node {name} is not connected, so its tasks cannot be reached. Run 'gantry node ls' to see how long it has been unreachable.");

@@ -113,4 +113,17 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
         Task<CommandOutcome> ApplyAsync(int exitCode, string command, string mount) =>
             lab.ApplyAsync(exitCode, command, stack, $"services: {{db: {{{VolumeCluster.Logger}, volumes: ['{mount}']}}}}\nvolumes: {{data: }}");
     }
+
+    [Fact]
+    public async Task A_move_right_after_a_restart_of_the_manager_waits_for_the_workers()
+    {
+        var stack = await lab.DeployOnAsync("m2");
+        await lab.Cluster.Server.KillAsync(Ct);
+        await lab.Cluster.Server.StartAgainAsync(Ct);
+
+        await lab.RunAsync(0, "volume", "move", $"{stack}_data", "--to", "m3");
+
+        Assert.Equal("m3", (await lab.WaitForTaskAsync(stack)).Node);
+        await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
+    }
 }
