@@ -1,6 +1,8 @@
 using System.Globalization;
 using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
 using Gantry.Model.Nodes;
+using Gantry.Worker.Tasks;
 
 namespace Gantry.ClusterTests.Hosts;
 
@@ -13,6 +15,7 @@ internal sealed class LabCluster : IAsyncDisposable
     private static readonly TimeSpan JoinedWithin = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-home-");
+    private readonly List<string> _secretFolders = [];
     private readonly List<WorkerProcess> _workers = [];
     private readonly int _nodes;
     private ServerProcess? _server;
@@ -107,10 +110,30 @@ internal sealed class LabCluster : IAsyncDisposable
         return created.Expect(0).Output.Trim();
     }
 
+    // The engines of a lab have mount namespaces of their own. Where /run is not a shared mount, they see the file system
+    // for a worker's secrets only if it was mounted before they started.
+    public async Task MountSecretFoldersAsync(CancellationToken ct)
+    {
+        foreach (var node in (await Server.Api.NodesAsync(ct)).Items)
+        {
+            var folder = Directory.CreateDirectory(TaskSecretFiles.FolderOf(node.Id)).FullName;
+            _secretFolders.Add(folder);
+            await HostTool.RunAsync(ct, "mount", "-t", "ramfs", "-o", "mode=0700", "gantry-files", folder);
+        }
+
+        await Task.WhenAll(Lab.Machines.Select(async machine =>
+        {
+            await machine.KillEngineAsync(ct);
+            await machine.BootEngineAsync(ct);
+        }));
+        await UntilReadyAsync(3 * Eventually.Patience, ct);
+    }
+
     public async ValueTask DisposeAsync()
     {
         // First the machines: nothing that still runs there may hold a file.
         await Lab.DisposeAsync();
+        _secretFolders.ForEach(TaskSecretFiles.RemoveFolder);
         foreach (var worker in _workers)
             await worker.DisposeAsync();
         if (_server is not null)

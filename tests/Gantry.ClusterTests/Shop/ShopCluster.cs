@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
-using Gantry.DockerTests.Testing;
-using Gantry.Worker.Tasks;
 
 namespace Gantry.ClusterTests.Shop;
 
@@ -20,7 +18,6 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-shop-");
     private readonly List<OrderWriter> _writers = [];
-    private readonly List<string> _secretFolders = [];
 
     public LabCluster Cluster => cluster;
 
@@ -35,7 +32,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     /// <summary>Deploys the sample as its README says, and starts a customer for the ingress of each worker.</summary>
     public async Task OpenAsync(CancellationToken ct)
     {
-        await MountSecretFoldersAsync(ct);
+        await cluster.MountSecretFoldersAsync(ct);
         await ShopImages.LoadAsync(ShopImages.All, cluster.Lab.Machines, ct);
         await RunAsync(ct, "secret", "set", "db-password", "--generate", "32");
         (await DeployAsync("1", ct)).Expect(0);
@@ -95,27 +92,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     {
         foreach (var writer in _writers)
             await writer.DisposeAsync();
-        _secretFolders.ForEach(TaskSecretFiles.RemoveFolder);
         _folder.Delete(recursive: true);
-    }
-
-    // The engines of a lab have mount namespaces of their own. Where /run is not a shared mount, they see the file system
-    // for a worker's secrets only if it was mounted before they started.
-    private async Task MountSecretFoldersAsync(CancellationToken ct)
-    {
-        foreach (var node in (await cluster.Server.Api.NodesAsync(ct)).Items)
-        {
-            var folder = Directory.CreateDirectory(TaskSecretFiles.FolderOf(node.Id)).FullName;
-            _secretFolders.Add(folder);
-            await HostTool.RunAsync(ct, "mount", "-t", "ramfs", "-o", "mode=0700", "gantry-files", folder);
-        }
-
-        await Task.WhenAll(cluster.Lab.Machines.Select(async machine =>
-        {
-            await machine.KillEngineAsync(ct);
-            await machine.BootEngineAsync(ct);
-        }));
-        await cluster.UntilReadyAsync(Deadline, ct);
     }
 
     // By the store and by the kernel: the store learns of a killed container a moment later.

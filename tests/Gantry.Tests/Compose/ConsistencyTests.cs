@@ -102,7 +102,7 @@ public sealed class ConsistencyTests
     [InlineData("hostname: '{{.Node.Hostnam}}'", "unknown_template")]
     [InlineData("hostname: seventy-letters-are-more-than-any-kernel-accepts-as-the-name-of-a-host", "bad_hostname")]
     [InlineData("hostname: '{{.Task.Slot'", "unknown_template")]
-    [InlineData("environment: {A: 'x{{ if eq .Task.Slot \"1\" }}y{{end}}'}", "unknown_template")]
+    [InlineData("environment: {A: 'x{{ if gt .Task.Slot \"1\" }}y{{end}}'}", "unknown_template")]
     [InlineData("environment: {A: '{{.Service.Labels.gone}}'}", "unknown_template")]
     [InlineData("volumes: ['/data/{{ .Node.Labels.a }}:/b']", "unknown_template")]
     [InlineData("volumes: ['data-{{.Task.Slot}}:/b']", "unsupported_template")]

@@ -7,7 +7,7 @@ public sealed class CorpusTests(ITestOutputHelper output)
 {
     // Scores that must not fall: files accepted of all, and of those that an oracle accepts.
     private const int LeastAccepted = 495;
-    private const int LeastOfOracles = 431;
+    private const int LeastOfOracles = 434;
 
     [Fact]
     public void Every_file_is_read_or_refused_for_a_named_reason()

@@ -72,7 +72,7 @@ public sealed class DriftTests
         await using var rig = await MadeAsync(PlainNetwork, PlainVolume);
 
         var answer = await ApiRig.ReadAsync(
-            await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back]}}\nnetworks: {back: {ipam: {config: [{subnet: 10.20.0.0/24}]}}}"),
+            await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back], tmpfs: /data}}\nnetworks: {back: {ipam: {config: [{subnet: 10.20.0.0/24}]}}}"),
             ApiJsonContext.Default.StackChangeResponse);
 
         Assert.Contains("(subnet: 10.128.0.0/25 → 10.20.0.0/24)", Assert.Single(answer.Warnings), StringComparison.Ordinal);

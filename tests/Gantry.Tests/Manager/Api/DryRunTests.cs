@@ -74,7 +74,7 @@ public sealed partial class DryRunTests
         ["DELETE /v1/volumes/{volume}/move"] = "",
         ["POST /v1/volumes/{volume}/use"] = """{"node":"n1"}""",
         ["POST /v1/volumes/{volume}/reset"] = "{}",
-        ["PUT /v1/users/{user}"] = """{"roles":["admin"]}""",
+        ["PUT /v1/users/{user}"] = """{"roles":["operator"]}""",
         ["DELETE /v1/users/{user}"] = "",
         ["PUT /v1/groups/{group}"] = """{"roles":["viewer"]}""",
         ["DELETE /v1/groups/{group}"] = "",

@@ -124,7 +124,12 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
             tx.Put(Shop(looks.Count));
             schedule.Schedule("shop", now + TimeSpan.FromSeconds(looks.Count == 1 ? 5 : 10));
             if (looks.Count == 1)
-                store.UpdateAsync(other => other.Put(Shop(100)), Ct).AsTask().Wait(Ct);
+            {
+                var other = store.Begin();
+                other.Put(Shop(100));
+                store.CommitAsync(other, Ct).AsTask().Wait(Ct);
+            }
+
             return schedule;
         });
         await RestAsync();
