@@ -58,7 +58,7 @@ internal static class ClusterConvergenceSimulator
 
             // Changes that were already in progress continue too; after the first round, only tasks changed by the last
             // one can progress.
-            var tasks = isFirst ? decided.Tasks : ChangesOf(deciding).OfType<ObjectChange.Of<Model.Tasks.ServiceTask>>().Select(c => c.New).OfType<Model.Tasks.ServiceTask>();
+            var tasks = isFirst ? decided.Tasks : deciding.Writes.Select(write => write.Value).OfType<ServiceTask>();
             WorkerSimulator.Apply(doing, tasks, now);
             isFirst = false;
 

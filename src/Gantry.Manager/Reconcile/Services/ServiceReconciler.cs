@@ -65,7 +65,10 @@ internal static class ServiceReconciler
         }
 
         RolloutReconciler.Apply(context, service, slots, mayStart);
-        TaskHistoryPruner.Apply(context, service);
+
+        // A plan shows no history.
+        if (!context.IsPlan || service.IsRemoved)
+            TaskHistoryPruner.Apply(context, service);
     }
 
     private static IEnumerable<(int Slot, NodeId? Node)> WantedSlots(ReconcileContext context, Service service)
