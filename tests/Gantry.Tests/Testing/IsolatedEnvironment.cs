@@ -13,7 +13,7 @@ internal static class IsolatedEnvironment
     /// <summary>The variables that tell the tests what to run, and on which engine.</summary>
     private static readonly string[] TestSettings =
     [
-        "DOCKER_HOST", "GANTRY_BASELINE", "GANTRY_BINARY", "GANTRY_CORPUS", "GANTRY_FUZZ", "GANTRY_LONG", "GANTRY_PACKAGES",
+        "DOCKER_HOST", "GANTRY_BASELINE", "GANTRY_BINARY", "GANTRY_CORPUS", "GANTRY_EARLIER", "GANTRY_FUZZ", "GANTRY_LONG", "GANTRY_PACKAGES",
         "GANTRY_SEED", "GANTRY_STEPS", "GANTRY_WORKER_BINARY",
     ];
 
