@@ -27,7 +27,7 @@ public sealed class ComposeReferenceTests : IDisposable
         Assert.SkipUnless(
             (await HostTool.TryRunAsync(Ct, "env", Reference, "version")).ExitCode == 0, $"{Reference} is missing: `./dev install test` needs micromamba for it.");
 
-        // The corpus has the files of each repository, but not its history.
+        // The corpus has the files of each repository, but not its .git. Without one, five more files need --allow-outside.
         await HostTool.RunAsync(Ct, "cp", "-r", Path.Combine(corpus, "files"), _copy.FullName);
         foreach (var repository in Directory.GetDirectories(Path.Combine(_copy.FullName, "files")).SelectMany(Directory.GetDirectories))
             Directory.CreateDirectory(Path.Combine(repository, ".git"));

@@ -14,8 +14,8 @@ internal static class KnownDifferences
                 is "body" or "header content-length" or "header content-type" or "header cache-control" or "header date",
         ["An empty body can be announced in several ways."] = d => d.Aspect.Split(' ') is [var side, "header", "content-length" or "transfer-encoding"]
             && (side is "request" ? d.Exchange.Request : d.Exchange.Response).Body is null or [],
-        ["Caddy encodes more characters of a path that it rewrites."] = d => d is { Aspect: "target", Exchange.Host: not ProxyPair.PlainHost }
-            && d.Caddy?.Replace("%21$%27%28%29%2A", "!$'()*", StringComparison.Ordinal).Replace("%5B1%5D", "[1]", StringComparison.Ordinal) == d.Gantry,
+        ["On a route that rewrites, Caddy also encodes the rest of the path anew and merges its slashes. Gantry leaves it as it was sent."] =
+            d => d is { Aspect: "target", Exchange.Host: not ProxyPair.PlainHost } && d.Gantry == Rewrite(d.Exchange),
         ["Caddy writes the protocol of an upgrade in lower case."] =
             d => d.Aspect is "request header upgrade" or "response header upgrade" && d.Caddy == d.Gantry?.ToLowerInvariant(),
         ["Kestrel adds a date to a 101 response, and Caddy a length."] =
@@ -27,6 +27,10 @@ internal static class KnownDifferences
             d => d.Aspect is "request header x-twice" && d.Gantry == d.Caddy?.Replace("\n", ", ", StringComparison.Ordinal),
         ["Kestrel refuses an encoded NUL in a path."] = d => d.Exchange.Target is "/a%00b",
     };
+
+    private static string Rewrite(Exchange exchange) => exchange.Host is ProxyPair.StripHost
+        ? exchange.Target["/api".Length..]
+        : exchange.Target.Replace("/old/", "/new/", StringComparison.Ordinal);
 }
 
 /// <param name="Aspect">A key of <see cref="ExchangeRun.Seen"/>.</param>
