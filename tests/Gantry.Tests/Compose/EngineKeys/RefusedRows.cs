@@ -27,7 +27,7 @@ internal static class RefusedRows
         new("annotations", "a", "annotations: {a: b}", "annotations needs Docker API 1.43 (Docker Engine 24.0)") { Until = "1.43" },
         new("volumes[].bind.recursive", "a", "volumes: [{type: bind, source: /a, target: /b, read_only: true, bind: {recursive: readonly, create_host_path: false}}]", "volumes.bind.recursive needs Docker API 1.44 (Docker Engine 25.0)") { Until = "1.44" },
         new("volumes[].volume.subpath", "a", "volumes: [{type: volume, source: v, target: /v, volume: {subpath: a}}]\nFILE volumes: {v: }", "volumes.volume.subpath needs Docker API 1.45 (Docker Engine 26.0)") { Until = "1.45" },
-        new("volumes[].image.subpath", "a", "volumes: [{type: image, source: busybox:1.36, target: /v, image: {subpath: bin}}]", "a mount of type image needs Docker API 1.48 (Docker Engine 28.0)") { Until = "1.48" },
+        new("volumes[].image.subpath", "a", "volumes: [{type: image, source: busybox:1.36, target: /i, image: {subpath: bin}}]", "a mount of type image needs Docker API 1.48 (Docker Engine 28.0)") { Until = "1.48" },
         new("networks.*.interface_name", "a", "networks: {default: {interface_name: lan0}}", "networks.interface_name needs Docker API 1.48 (Docker Engine 28.0)") { Until = "1.48" },
         new("networks.*.gw_priority", "a", "networks: {default: {gw_priority: 1}}", "networks.gw_priority needs Docker API 1.48 (Docker Engine 28.0)") { Until = "1.48" },
         new("networks.*.mac_address", "a", "networks: {default: {priority: 9}, second: {mac_address: '02:42:ac:11:65:45'}}\nFILE networks: {second: }", "mac_address on a network other than the first needs Docker API 1.44 (Docker Engine 25.0)") { Until = "1.44" },
