@@ -21,7 +21,6 @@ internal static class KnownDifferences
         ["Kestrel adds a date to a 101 response, and Caddy a length."] =
             d => d is { Exchange.Pattern: ExchangePattern.Upgrade, Aspect: "response header date" or "response header content-length" },
         ["Kestrel sends trailers only over HTTP/2 and 3."] = d => d is { Aspect: "response trailer x-checksum", Exchange.IsHttp2: false, Gantry: null },
-        [".NET's HTTP client cannot send trailers."] = d => d is { Aspect: "request trailer x-checksum", Gantry: null },
         [".NET passes on no interim response but 100 Continue."] = d => d is { Aspect: "interim status", Caddy: "103", Gantry: null },
         [".NET's HTTP client joins the lines of a repeated header, which RFC 9110 allows."] =
             d => d.Aspect is "request header x-twice" && d.Gantry == d.Caddy?.Replace("\n", ", ", StringComparison.Ordinal),
