@@ -27,7 +27,7 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
         {
             var name = $"{task.ContainerName}.pre-start-{index + 1}";
             var title = $"pre_start step {index + 1} of {task.Container.PreStart.Count}";
-            progress($"Running {title}.");
+            progress($"Running {title}. For its output, run on the node: docker logs {name}");
             try
             {
                 await CreateAsync(task, step, name, ct);
@@ -67,6 +67,7 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
             Privileged = process.Privileged,
             Environment = process.Environment.UnionBy(main.Environment, variable => variable.Key).ToDictionary(),
             VolumesFrom = task.ContainerName,
+            Mounts = [.. main.Mounts.Where(mount => mount.Type == MountType.Tmpfs)],
             Networks = main.Networks,
             Namespaces = task.HostContainer is { } host ? namespaces.Joining(host) : namespaces,
             Dns = main.Dns,

@@ -49,6 +49,15 @@ public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<Volume
     }
 
     [Fact]
+    public async Task A_step_of_a_service_with_a_tmpfs_gets_its_own_tmpfs()
+    {
+        await DeployAsync(0, """tmpfs: [/scratch], pre_start: [{command: "sh -c 'stat -f -c %T /scratch >>/d/log'"}]""");
+
+        Assert.StartsWith("tmpfs,", await ReadLogAsync(), StringComparison.Ordinal);
+        await RemoveAsync();
+    }
+
+    [Fact]
     public async Task A_failed_step_fails_the_deploy_with_its_output_and_the_service_does_not_start()
     {
         var failed = await DeployAsync(4, """restart: 'no', pre_start: [{command: "sh -c 'echo no $$((6*7)); exit 17'"}]""");

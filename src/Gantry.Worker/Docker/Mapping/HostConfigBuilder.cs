@@ -13,7 +13,7 @@ internal static class HostConfigBuilder
     {
         NetworkMode = network ?? spec.Namespaces?.Network,
         Binds = NoneIfEmpty(spec.Mounts.Where(ContainerMountBuilder.IsBindText).Select(ContainerMountBuilder.BindText)),
-        Mounts = NoneIfEmpty(spec.Mounts.Where(m => !ContainerMountBuilder.IsBindText(m) && m.TmpfsOptions is null).Select(ContainerMountBuilder.Mounted)),
+        Mounts = NoneIfEmpty(spec.Mounts.Where(m => !ContainerMountBuilder.IsBindText(m) && m.Type != MountType.Tmpfs).Select(ContainerMountBuilder.Mounted)),
         Tmpfs = ContainerMountBuilder.TmpfsTexts(spec),
         VolumesFrom = spec.VolumesFrom is { } from ? [from] : null,
         PortBindings = spec.HostPorts.Count == 0 ? null : Bindings(spec.HostPorts),
@@ -179,9 +179,6 @@ internal static class ContainerMountBuilder
         VolumeOptions = mount is { Type: MountType.Image } or { NoCopy: false, Subpath: null, Labels.Count: 0 }
             ? null
             : new VolumeMountOptions { NoCopy = mount.NoCopy ? true : null, Subpath = mount.Subpath, Labels = mount.Labels.Count == 0 ? null : mount.Labels },
-        TmpfsOptions = mount is { Type: MountType.Tmpfs } and ({ SizeBytes: > 0 } or { Mode: > 0 })
-            ? new TmpfsMountOptions { SizeBytes = NoneIfZero(mount.SizeBytes), Mode = mount.Mode == 0 ? null : mount.Mode }
-            : null,
     };
 
     private static BindMountOptions? BindOptionsOf(SpecMount mount) => mount is { Propagation: null, Recursive: null } ? null : new BindMountOptions
@@ -193,9 +190,10 @@ internal static class ContainerMountBuilder
         ReadOnlyForceRecursive = mount.Recursive is "readonly" ? true : null,
     };
 
+    // Never as full mounts: the engine cannot start a container that takes its volumes from one with such a tmpfs.
     public static Dictionary<string, string>? TmpfsTexts(ContainerSpec spec)
     {
-        var texts = spec.Mounts.Where(m => m.TmpfsOptions is not null).ToDictionary(m => m.Target, TmpfsText);
+        var texts = spec.Mounts.Where(m => m.Type == MountType.Tmpfs).ToDictionary(m => m.Target, TmpfsText);
         return texts.Count == 0 ? null : texts;
     }
 
@@ -210,6 +208,4 @@ internal static class ContainerMountBuilder
         ];
         return string.Join(',', options.Where(o => o is not null));
     }
-
-    private static long? NoneIfZero(long value) => value == 0 ? null : value;
 }
