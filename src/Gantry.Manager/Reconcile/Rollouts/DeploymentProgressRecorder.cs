@@ -139,7 +139,7 @@ internal static class DeploymentProgressRecorder
         };
         if (service.IsRemoved)
             return progress with { Blocked = leaving > 0 ? $"stopping {leaving} {(leaving == 1 ? "task" : "tasks")}" : null };
-        if (service.IsHalted)
+        if (HasHaltFailed(service))
             return progress with { State = DeploymentState.Failed, Blocked = service.HaltReason };
         if (RolloutProgressLimit.Waiting(service) is { } stage)
             return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
@@ -147,6 +147,10 @@ internal static class DeploymentProgressRecorder
             ? progress with { State = DeploymentState.Succeeded }
             : Pending(context, service, current, misplaced, progress, failures);
     }
+
+    // A service that is stopped or scaled to zero has nothing left to update.
+    private static bool HasHaltFailed(Service service) =>
+        service is { IsHalted: true, IsStopped: false } && (service.Spec.Mode.IsGlobal || service.WantedReplicas > 0);
 
     private static bool IsThrough(ReconcileContext context, Service service) =>
         HasItsPorts(context, service) && (service.WantedReplicas == 0 || !RolloutProgressLimit.HasStepsLeft(service, service.Rollout));
