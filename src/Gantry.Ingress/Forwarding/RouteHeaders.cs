@@ -20,7 +20,7 @@ internal static class RouteHeaders
         List<string>? dropped = null;
         foreach (var (name, _) in headers)
         {
-            if (name.StartsWith(ForwardedPrefix, StringComparison.OrdinalIgnoreCase) || name.Equals("Forwarded", StringComparison.OrdinalIgnoreCase))
+            if (IsForwardingHeader(name.Replace('_', '-')))
                 (dropped ??= []).Add(name);
         }
 
@@ -46,4 +46,9 @@ internal static class RouteHeaders
 
     /// <summary>Returns the characters that stand for the UTF-8 bytes of a text from the compose file.</summary>
     public static string ToWireText(string text) => Ascii.IsValid(text) ? text : Encoding.GetString(Encoding.UTF8.GetBytes(text));
+
+    private static bool IsForwardingHeader(string name) =>
+        name.StartsWith(ForwardedPrefix, StringComparison.OrdinalIgnoreCase)
+        || name.Equals("Forwarded", StringComparison.OrdinalIgnoreCase)
+        || name.Equals("X-Real-IP", StringComparison.OrdinalIgnoreCase);
 }

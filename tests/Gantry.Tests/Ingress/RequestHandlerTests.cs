@@ -142,10 +142,11 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         _handler.Use(_tables.Build(config), config);
 
         // The first address is what the client claims itself; only the one behind it was added by the proxy.
-        var seen = await AskRawAsync("GET / HTTP/1.1\r\nHost: a.test\r\nX-Forwarded-For: 198.51.100.1, 192.0.2.9\r\nX-Forwarded-Proto: https\r\nConnection: close\r\n\r\n");
+        var seen = await AskRawAsync("GET / HTTP/1.1\r\nHost: a.test\r\nX-Forwarded-For: 198.51.100.1, 192.0.2.9\r\nX-Forwarded-Proto: https\r\nX_Forwarded_Note: claimed\r\nConnection: close\r\n\r\n");
 
         Assert.Contains(client, seen, StringComparison.Ordinal);
         Assert.Contains(scheme, seen, StringComparison.Ordinal);
+        Assert.DoesNotContain("claimed", seen, StringComparison.Ordinal);
     }
 
     [Fact]
