@@ -64,7 +64,8 @@ internal sealed class VolumeBackupClient(ApiClient api)
         await blocks.EndAsync(ct);
     }
 
-    private static bool IsConnection(Exception failure) => failure is IOException and not FileNotFoundException;
+    // The HResult of a file error, such as a full disk, is its positive errno.
+    private static bool IsConnection(Exception failure) => failure is IOException { HResult: < 0 } and not FileNotFoundException;
 }
 
 /// <summary>Where a backup is kept: a file, <c>s3://BUCKET/KEY</c>, or <c>-</c> for the standard streams.</summary>

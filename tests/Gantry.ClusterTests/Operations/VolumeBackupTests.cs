@@ -52,6 +52,8 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
 
             await HostTool.RunAsync(Ct, "test", "-p", pipe);
             await GantryAsync(1, "volume", "backup", _volume, _server.Folder);
+            var full = await RunAsync("volume", "backup", _volume, "/dev/full");
+            Assert.Contains("No space left", full.Errors, StringComparison.Ordinal);
         });
 
         string GetPath(string name) => Path.Combine(_server.Folder, $"{_volume}.{name}");
