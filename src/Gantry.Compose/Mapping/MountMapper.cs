@@ -36,7 +36,7 @@ internal static class MountMapper
         {
             ["labels"] = static (m, v) => m.Labels = v,
             ["nocopy"] = static (m, v) => m.NoCopy = v.Bool() ?? false,
-            ["subpath"] = static (m, v) => m.Subpath = v.WordIfAny(),
+            ["subpath"] = static (m, v) => m.Subpath = ReadSubpath(v),
         });
 
     public static readonly ComposeKeyTable<MountDeclaration> Tmpfs = new(
@@ -49,7 +49,7 @@ internal static class MountMapper
 
     public static readonly ComposeKeyTable<MountDeclaration> Image = new(
         "services.*.volumes[].image",
-        new Dictionary<string, Action<MountDeclaration, YamlValue>> { ["subpath"] = static (m, v) => m.Subpath = v.WordIfAny() });
+        new Dictionary<string, Action<MountDeclaration, YamlValue>> { ["subpath"] = static (m, v) => m.Subpath = ReadSubpath(v) });
 
     public static readonly ComposeKeyTable<MountDeclaration> Table = new(
         "services.*.volumes[]",
@@ -116,6 +116,14 @@ internal static class MountMapper
             return value.Bytes() ?? 0;
         value.Error("bad_size", $"{value.Path} must be a whole number of bytes, or a size with a unit, but it is {value.Shown}.", "For example 512m or 2gb.");
         return 0;
+    }
+
+    private static string? ReadSubpath(YamlValue value)
+    {
+        var path = value.WordIfAny();
+        if (path?.Split('/').Contains("..") is true)
+            value.Error("bad_volume", $"{value.Path} must not contain `..`, but it is {value.Shown}.", "Use a path inside the volume or image.");
+        return path;
     }
 
     private static string? ReadType(YamlValue value)
