@@ -32,7 +32,7 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
     {
         var client = ClientAddress.Of(http) ?? IPAddress.None;
         if (!IsAllowed(client))
-            return new DirectResponse(StatusCodes.Status403Forbidden, "Your IP address is not allowed to access this service.");
+            return new DirectResponse(StatusCodes.Status403Forbidden, "This route is closed, or not open to your IP address.");
         if (_limiter is not null && !IsWithinLimit(client))
             return new DirectResponse(StatusCodes.Status429TooManyRequests, "Too many requests. Try again later.", "Retry-After", $"{Math.Max(1, rule.RateLimit!.Per.TotalSeconds / 4):0}");
         if (rule.BasicAuth is not null && !await IsKnownUserAsync(http))

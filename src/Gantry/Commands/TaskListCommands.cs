@@ -242,7 +242,7 @@ internal static class TaskTableDefinition
     {
         if (task.NodeProblem is { } problem)
             return $"{task.Node}: {problem}";
-        var isWell = task.Observed.State is TaskState.Complete or TaskState.Shutdown or TaskState.Running && !task.Observed.FailedItsCheck;
+        var isWell = task.Observed.State is TaskState.Ready or TaskState.Complete or TaskState.Shutdown or TaskState.Running && !task.Observed.FailedItsCheck;
         if (isWell)
             return "";
         if (task.Observed.Reason is { Length: > 0 } reason)
