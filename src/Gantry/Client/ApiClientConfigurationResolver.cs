@@ -55,7 +55,7 @@ internal static class ApiClientConfigurationResolver
             $"Context '{name}' not found in {file.Path}.",
             "List contexts with: gantry context ls");
         if (context.Addresses.Count == 0)
-            throw new CliException(ExitCode.Error, $"Context '{name}' in {file.Path} has no address.", $"Add the context again: gantry context add {name} --address https://HOST");
+            throw new CliException(ExitCode.Error, $"Context '{name}' in {file.Path} has no address.", $"Set one with: gantry context update {name} --address https://HOST");
         return context.ToTarget() with { KeepAuthority = Keeping(file, context) };
     }
 

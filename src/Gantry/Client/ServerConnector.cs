@@ -100,7 +100,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
                 $"The certificate of {address} is not trusted: {e.Message}",
                 e.Message.Contains(nameof(SslPolicyErrors.RemoteCertificateNameMismatch), StringComparison.Ordinal)
                     ? "Use the address that the server advertises, or start the server with this one in --tls-san."
-                    : "Add the server's CA to the context: gantry context add NAME --host … --ca FILE",
+                    : "Add the server's CA to the context: gantry context update NAME --ca FILE",
                 e);
         }
         catch (IOException e)

@@ -11,7 +11,7 @@ internal static class CliContextCommands
     public static Command Create(SharedArguments parts)
     {
         var command = new Command("context", "Manage contexts: saved connections to servers")
-            .With(CreateLs(parts), CreateUse(parts), CreateAdd(parts), CreateRm(parts));
+            .With(CreateLs(parts), CreateUse(parts), CreateAdd(parts), CreateUpdate(parts), CreateRm(parts));
         command.Aliases.Add("ctx");
         return command;
     }
@@ -44,9 +44,23 @@ internal static class CliContextCommands
         });
     }
 
-    private static Command CreateAdd(SharedArguments parts)
+    private static Command CreateAdd(SharedArguments parts) => CreateSaveCommand(
+        parts,
+        new Command("add", "Add a context") { Aliases = { "create" } },
+        new Argument<string>("NAME") { Description = "Name of the new context" },
+        (contexts, name) => contexts.Find(name) is null
+            ? new CliContextFileEntry(name, [], null, null)
+            : throw new CliException(ExitCode.Conflict, $"Context '{name}' already exists.", $"Change it with: gantry context update {name}"));
+
+    private static Command CreateUpdate(SharedArguments parts) => CreateSaveCommand(
+        parts,
+        new Command("update", "Change the addresses, token or CA of a context. What you leave out is kept"),
+        parts.Context(),
+        (contexts, name) => contexts.Find(name) ?? throw Missing(name));
+
+    /// <param name="getBase">Returns the context to which the options are applied.</param>
+    private static Command CreateSaveCommand(SharedArguments parts, Command command, Argument<string> name, Func<CliContextFileContent, string, CliContextFileEntry> getBase)
     {
-        var name = new Argument<string>("NAME") { Description = "Name of the new context" };
         var addresses = new Option<string[]>("--address")
         {
             Description = "Server address: unix:///PATH or https://HOST[:PORT]; repeat for each server of the cluster. Same as --host",
@@ -55,20 +69,23 @@ internal static class CliContextCommands
         var tokenFile = new Option<string?>("--token-file") { Description = "File with the API token; - reads it from standard input", HelpName = "FILE" };
         var authority = new Option<string?>("--ca") { Description = "File with the cluster's CA certificate (PEM)", HelpName = "FILE" };
         var use = new Option<bool>("--use") { Description = "Also make this the current context" };
-        return new Command("add", "Add or replace a context").With(name, addresses, tokenFile, authority, use)
+        return command.With(name, addresses, tokenFile, authority, use)
             .Does(parts, async (session, ct) =>
             {
+                var file = FileOf(session);
+                var before = getBase(file.Load(), session.Get(name));
                 List<string> all = [.. session.All(addresses)];
                 if (session.Get(session.Common.Host) is { } host)
                     all.Insert(0, host);
+                if (all.Count == 0)
+                    all.AddRange(before.Addresses);
                 if (all.Count == 0)
                     throw CliException.Usage("No address given.", "Use --address unix:///PATH or --address https://HOST.");
                 var context = new CliContextFileEntry(
                     session.Get(name),
                     [.. all.Select(a => ApiAddress.Parse(a).ToString()!)],
-                    await ReadAsync(session, session.Get(tokenFile), ct) is { } token ? token.Trim() : null,
-                    await ReadAsync(session, session.Get(authority), ct));
-                var file = FileOf(session);
+                    await ReadAsync(session, session.Get(tokenFile), ct) is { } token ? token.Trim() : before.Token,
+                    await ReadAsync(session, session.Get(authority), ct) ?? before.CertificateAuthority);
                 var contexts = file.Load().With(context);
                 file.Save(session.Get(use) || contexts.Contexts.Count == 1 ? contexts with { Current = context.Name } : contexts);
                 session.Printer.Line($"Context {context.Name} saved in {file.Path}.");

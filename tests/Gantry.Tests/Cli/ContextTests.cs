@@ -34,6 +34,21 @@ public sealed class ContextTests
     }
 
     [Fact]
+    public async Task Add_replaces_no_context_and_update_keeps_what_is_not_given()
+    {
+        using var home = new TempFolder();
+        home.Write("token", "t0ken\n");
+        var run = new CliRun(home: home.Path);
+        await run.RunAsync("context", "add", "far", "--address", "https://a.example", "--token-file", "token");
+
+        var repeated = await run.RunAsync("context", "create", "far", "--address", "https://b.example");
+        await run.RunAsync("context", "update", "far", "--address", "https://c.example");
+
+        Assert.Equal(ExitCode.Conflict, repeated.ExitCode);
+        Assert.Matches("https://c.example:4000 +yes", (await run.RunAsync("context", "ls")).Out);
+    }
+
+    [Fact]
     public void The_file_is_its_owners_alone_and_reads_as_it_was_written()
     {
         using var home = new TempFolder();

@@ -15,7 +15,7 @@ public sealed class HintTests
     [InlineData("validate -f nope.yaml", "FOLDER/nope.yaml")]
     [InlineData("validate -f folder", "permission")]
     [InlineData("validate --env-file bad.env", "NAME=value")]
-    [InlineData("stack ls --context nowhere", "gantry context add nowhere --address https://HOST")]
+    [InlineData("stack ls --context nowhere", "gantry context update nowhere --address https://HOST")]
     [InlineData("stack ls --context gone", "gantry server")]
     [InlineData("stack ls --host https://127.0.0.1:1", "firewall")]
     public async Task An_error_has_a_hint(string line, string hint)
