@@ -6,8 +6,10 @@ publish() {
   local folder="${1:-$packages}" arch="${2:-$own_arch}" version
   install "${publish_packages[@]}"
   publish_binary "$folder" "$arch"
-  version="$(dotnet msbuild src/Gantry -getProperty:Version)"
-  make_package "$folder" "$arch" "$version"
+  version="$(build/version.sh)"
+  rm -f "$folder"/gantry_*_"$arch".deb
+  # Debian sorts 0.2.0~dev before 0.2.0, but 0.2.0-dev after it.
+  make_package "$folder" "$arch" "${version/-/\~}"
   # The image takes its libraries from this machine.
   if [ "$arch" = "$own_arch" ]; then make_gantry_image "$folder" "$version"; fi
   (cd "$folder" && ls -sh1 -- gantry*) >&2
@@ -76,7 +78,8 @@ make_gantry_image() {
     docker import -c 'ENTRYPOINT ["/usr/bin/gantry"]' -c 'CMD ["server"]' -c 'ENV PATH=/usr/bin:/usr/sbin HOME=/root GANTRY_HOST_ROOT=/proc/1/root' \
       -c "LABEL org.opencontainers.image.version=$version" - "gantry:$version" >/dev/null
   rm -rf "$root"
-  docker save "gantry:$version" | gzip -1 >"$folder/gantry-image.tar.gz"
+  docker tag "gantry:$version" gantry:latest
+  docker save "gantry:$version" gantry:latest | gzip -1 >"$folder/gantry-image.tar.gz"
 }
 
 library() { ldconfig -p | awk -v name="$1" '$1 == name { print $NF; exit }'; }

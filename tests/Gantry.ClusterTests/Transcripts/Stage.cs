@@ -75,6 +75,7 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         steady.Rename(client.Home, "~");
         var system = await server.Api.SystemAsync(ct);
         steady.Rename(system.EngineVersion, "28.0.1");
+        steady.Rename(system.Version, "1.0.0");
     }
 
     // A copy: stories may edit them.
