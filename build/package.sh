@@ -59,7 +59,9 @@ make_gantry_image() {
   mkdir -p "$root"/{etc/ssl/certs,root,run,tmp,usr/bin,usr/sbin,usr/share,var/lib}
   chmod 1777 "$root/tmp"
   cp "$folder/gantry" "$root/usr/bin/gantry"
-  for tool in iptables ip wg chown chroot; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done
+  cp packaging/image/gantry-healthcheck "$root/usr/bin/"
+  # dash and tr run the health check.
+  for tool in iptables ip wg chown chroot dash tr; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done
   ln "$root/usr/sbin/iptables" "$root/usr/sbin/ip6tables"
   # All of the list is read: a reader that leaves early would make dpkg fail now and then.
   xtables="$(dpkg -L iptables | grep '/xtables$')"
@@ -76,6 +78,7 @@ make_gantry_image() {
   printf 'root:x:0:\n' >"$root/etc/group"
   tar -C "$root" --numeric-owner --owner 0 --group 0 -c . |
     docker import -c 'ENTRYPOINT ["/usr/bin/gantry"]' -c 'CMD ["server"]' -c 'ENV PATH=/usr/bin:/usr/sbin HOME=/root GANTRY_HOST_ROOT=/proc/1/root' \
+      -c 'HEALTHCHECK --interval=30s --timeout=20s --start-period=60s CMD ["/usr/bin/gantry-healthcheck"]' \
       -c "LABEL org.opencontainers.image.version=$version" - "gantry:$version" >/dev/null
   rm -rf "$root"
   docker tag "gantry:$version" gantry:latest

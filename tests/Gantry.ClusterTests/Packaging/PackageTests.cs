@@ -64,6 +64,8 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
             (await client.RunAsync(Ct, "deploy", name, "-f", "compose.yaml", "--yes")).Expect(0);
             Assert.Contains($"{name}_web.1", (await client.RunAsync(Ct, "ps", name)).Expect(0).Output, StringComparison.Ordinal);
 
+            await HostTool.RunAsync(Ct, "docker", "exec", name, "gantry-healthcheck");
+
             // What a secret with `uid` needs.
             await HostTool.RunAsync(Ct, "docker", "exec", name, "chown", "7:8", Path.Combine(_folder.FullName, "compose.yaml"));
             (await client.RunAsync(Ct, "stack", "rm", name, "--yes")).Expect(0);
