@@ -8,6 +8,7 @@ test_all() {
   mkdir -p "$results"
   trap stop_background EXIT
   step "install" ./dev install test || true
+  step "workflow check" check_workflows || true
   # The build checks code style and names; this adds what it does not see, such as line ends.
   background "format check" dotnet format whitespace . --folder --verify-no-changes
   # One optimised build serves the analyzers, the tests and the native compiler.
@@ -37,6 +38,15 @@ test_all() {
   fi
   echo "$passed passed, $failed failed, $skipped skipped"
   exit $code
+}
+
+check_workflows() {
+  if command -v actionlint >/dev/null; then
+    actionlint .github/workflows/*.yml
+  else
+    echo "SKIPPED: the workflow check needs actionlint, or micromamba to install it"
+    skipped=$((skipped + 1))
+  fi
 }
 
 # The cluster tests run what users install, not what was built beside them.

@@ -34,6 +34,7 @@ public sealed class TestCountingTests : IDisposable
         Directory.CreateDirectory(In("plan"));
         Directory.CreateDirectory(In("bin"));
         Script("bin/dotnet", Dotnet);
+        Script("bin/actionlint", "#!/usr/bin/env bash\n[ ! -e plan/actionlint ]\n");
         Script("dev", "#!/usr/bin/env bash\nexit 0\n");
         Plan("Gantry.Tests", 0, passed: 5);
         Plan("Gantry.DockerTests", 0, passed: 3);
@@ -115,6 +116,7 @@ public sealed class TestCountingTests : IDisposable
 
     [Theory]
     [InlineData("format", "10 passed, 1 failed, 0 skipped")]
+    [InlineData("actionlint", "10 passed, 1 failed, 0 skipped")]
     [InlineData("build", "0 passed, 1 failed, 0 skipped")]
     public async Task A_step_that_breaks_counts_as_one_failed(string step, string last)
     {
