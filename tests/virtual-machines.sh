@@ -132,10 +132,10 @@ a_node_comes_back_after_a_reboot() {
   both_replicas_answer_on_both_nodes
 }
 
-# With the command of README.md.
+# With the command of docs/install.md.
 the_container_image_takes_over_the_server() {
   on 1 'dpkg -r gantry; docker load -q' <"$packages/gantry-image.tar.gz"
-  on 1 "$(sed -n '/^docker run -d --name gantry/,/^```/p' README.md | grep -v '```')"
+  on 1 "$(sed -n '/^docker run -d --name gantry/,/^```/p' docs/install.md | grep -v '```')"
   on 1 'printf "#!/bin/sh\nexec docker exec -i gantry gantry \"\$@\"\n" >/usr/local/bin/gantry; chmod +x /usr/local/bin/gantry'
   eventually 1 'test $(gantry node ls | grep -c Ready) = 2'
   on 1 'gantry secret set password --generate 32'

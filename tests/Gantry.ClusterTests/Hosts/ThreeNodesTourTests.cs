@@ -5,7 +5,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>What the README and the sample say of three machines, and a website on them. <c>./dev test-engines</c> runs it on newer engines, too.</summary>
+/// <summary>What docs/cluster.md and the sample say of three machines, and a website on them. <c>./dev test-engines</c> runs it on newer engines, too.</summary>
 public sealed class ThreeNodesTourTests
 {
     private const string Website = """
@@ -42,8 +42,8 @@ public sealed class ThreeNodesTourTests
 
     private async Task FollowReadmeAsync()
     {
-        var readme = await File.ReadAllTextAsync(Path.Combine(Root(), "README.md"), Ct);
-        var commands = new Queue<string>(readme.Split("## Grow to three machines")[1].Split("## Images without a registry")[0].Split('\n')
+        var readme = await File.ReadAllTextAsync(Path.Combine(Root(), "docs", "cluster.md"), Ct);
+        var commands = new Queue<string>(readme.Split("## Grow to three machines")[1].Split("## Next steps")[0].Split('\n')
             .Select(line => line.TrimStart('$', ' ').Split(" #")[0].Trim().Replace("samples/", $"{Root()}/samples/", StringComparison.Ordinal).Replace("three", "m3", StringComparison.Ordinal))
             .Where(line => line.StartsWith("gantry ", StringComparison.Ordinal) && !line.StartsWith("gantry worker", StringComparison.Ordinal)));
 

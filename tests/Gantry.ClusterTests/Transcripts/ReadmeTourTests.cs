@@ -15,7 +15,7 @@ public sealed class ReadmeTourTests(Stages stages) : IClassFixture<Stages>
     public async Task The_tour_in_the_readme_shows_what_a_terminal_shows()
     {
         var ct = TestContext.Current.CancellationToken;
-        var path = Path.Combine(Transcript.Folder(), "..", "..", "..", "..", "README.md");
+        var path = Path.Combine(Transcript.Folder(), "..", "..", "..", "..", "docs", "getting-started.md");
         var readme = await File.ReadAllTextAsync(path, ct);
         var (begin, end) = (readme.IndexOf(TourBegins, StringComparison.Ordinal) + TourBegins.Length, readme.IndexOf(TourEnds, StringComparison.Ordinal));
 
