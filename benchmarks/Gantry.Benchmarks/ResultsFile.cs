@@ -10,7 +10,7 @@ internal sealed class ResultsFile(string path, TimeProvider time)
         """
         # Results
 
-        Written by `./dev bench`. A ratio (×) is taken over the floor that was measured in the same run on the same machine.
+        Written by `./dev bench`. A ratio (×) compares with a baseline from the same run on the same machine.
 
         | benchmark | figure | measured | target | verdict | date | machine |
         |---|---|---|---|---|---|---|
