@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net.ServerSentEvents;
 using System.Net.WebSockets;
 using System.Reflection;
@@ -12,18 +11,12 @@ using Gantry.Output;
 
 namespace Gantry.Client;
 
-/// <summary>
-/// HTTP/1.1 client for the control API, with one connection per call. It has its own small HTTP reader for both kinds
-/// of address: HttpClient adds 40 ms to the start of a short command, and events and WebSockets are read the same way
-/// over the socket and over TLS.
-/// </summary>
+/// <summary>Client of the control API. Each call uses its own connection, to the first server that responds.</summary>
 internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time)
 {
     public const string ExecProtocol = "gantry.exec.v1";
 
     private const string EventStream = "text/event-stream";
-    private const int FirstRead = 16 * 1024;
-    private const string WebSocketKeySuffix = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
     // Long enough for a server with slow fsync; streams have no timeout.
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
@@ -53,19 +46,22 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     public Task SendAsync(ApiRequest call, CancellationToken ct) => InTimeAsync(call, static (_, _) => Task.FromResult(true), ct);
 
     /// <summary>Sends a call and returns the successful response with its body unread.</summary>
-    public async Task<HttpResponse> OpenAsync(ApiRequest call, CancellationToken ct)
+    public async Task<HttpExchange> OpenAsync(ApiRequest call, CancellationToken ct)
     {
         var (address, stream) = await new ServerConnector(target, time).OpenAsync(ct);
-        HttpResponse? answer = null;
+        using var request = CreateRequest(call, address);
+        HttpExchange? answer = null;
         try
         {
-            answer = await Guarded(call, ExchangeAsync(stream, address, call, ct));
-            if (!answer.IsSuccess && answer.Status != 101)
+            answer = await Guarded(call, HttpExchange.SendAsync(stream, request, ct));
+            if (!answer.Response.IsSuccessStatusCode && answer.Status != 101)
                 throw await Guarded(call, ApiProblemTranslator.ReadAsync(answer, address, ct));
             return answer;
         }
         catch
         {
+            if (answer is not null)
+                await answer.DisposeAsync();
             await stream.DisposeAsync();
             throw;
         }
@@ -108,17 +104,17 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         {
             Headers =
             [
-                ("Upgrade", "websocket"), ("Sec-WebSocket-Version", "13"),
+                ("Connection", "Upgrade"), ("Upgrade", "websocket"), ("Sec-WebSocket-Version", "13"),
                 ("Sec-WebSocket-Key", key), ("Sec-WebSocket-Protocol", protocol),
             ],
         }, ct);
-        if (answer.Status != 101 || answer.Headers.GetValueOrDefault("sec-websocket-accept") != AcceptFor(key))
+        if (answer.Status != 101 || !answer.Response.Headers.Contains("Sec-WebSocket-Accept"))
         {
             await answer.DisposeAsync();
             throw CliException.OfStranger($"{target} did not open {path} as a WebSocket.");
         }
 
-        return WebSocket.CreateFromStream(answer.Upgraded, new WebSocketCreationOptions
+        return WebSocket.CreateFromStream(answer.Body, new WebSocketCreationOptions
         {
             IsServer = false,
             SubProtocol = protocol,
@@ -126,7 +122,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         });
     }
 
-    private async Task<T> InTimeAsync<T>(ApiRequest call, Func<HttpResponse, CancellationToken, Task<T>> read, CancellationToken ct, TimeSpan? longer = null)
+    private async Task<T> InTimeAsync<T>(ApiRequest call, Func<HttpExchange, CancellationToken, Task<T>> read, CancellationToken ct, TimeSpan? longer = null)
     {
         var deadline = longer ?? CallDeadline;
         try
@@ -150,19 +146,11 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         }
     }
 
-    // Not CopyToAsync: initializing its buffer pool takes longer than reading most responses.
     private static async Task<ReadOnlyMemory<byte>> ReadAllAsync(Stream body, CancellationToken ct)
     {
-        var bytes = new byte[FirstRead];
-        var length = 0;
-        while (await body.ReadAsync(bytes.AsMemory(length), ct) is var count and > 0)
-        {
-            length += count;
-            if (length == bytes.Length)
-                Array.Resize(ref bytes, length * 2);
-        }
-
-        return bytes.AsMemory(0, length);
+        using var bytes = new MemoryStream();
+        await body.CopyToAsync(bytes, ct);
+        return bytes.ToArray();
     }
 
     private static async Task<T> ReadAsync<T>(Stream body, JsonTypeInfo<T> type, CancellationToken ct)
@@ -179,46 +167,23 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         }
     }
 
-    private async Task<HttpResponse> ExchangeAsync(Stream stream, ApiAddress address, ApiRequest call, CancellationToken ct)
-    {
-        await stream.WriteAsync(HeadOf(call, address), ct);
-        if (call.Body is { Length: > 0 } body)
-            await stream.WriteAsync(body, ct);
-        await stream.FlushAsync(ct);
-        return await HttpResponse.ReadAsync(stream, ct);
-    }
-
     private string AuthorizationOf(string token, ApiRequest call) =>
         EncodedCredential.TryParse(token, out var key) && key.Kind == CredentialKind.AccessKey
             ? $"{RequestSignature.Sign(key, call.Method, call.Path, call.Body ?? [], time.GetUtcNow())}"
             : $"Bearer {token}";
 
-    private byte[] HeadOf(ApiRequest call, ApiAddress address)
+    private HttpRequestMessage CreateRequest(ApiRequest call, ApiAddress address)
     {
-        var upgrades = call.Headers?.Any(h => h.Name == "Upgrade") == true;
-        var host = address is ApiAddress.Https https ? https.Authority : "localhost";
-        var head = new StringBuilder()
-            .Append(CultureInfo.InvariantCulture, $"{call.Method} {call.Path} HTTP/1.1\r\nHost: {host}\r\n")
-            .Append(CultureInfo.InvariantCulture, $"User-Agent: gantry/{ProductVersion.Text}\r\n")
-            .Append(upgrades ? "Connection: Upgrade\r\n" : "Connection: close\r\n");
+        var request = HttpExchange.CreateRequest(call.Method, address is ApiAddress.Https https ? https.Authority : "localhost", call.Path);
+        request.Headers.TryAddWithoutValidation("User-Agent", $"gantry/{ProductVersion.Text}");
         if (target.Token is { } token && (address is ApiAddress.Https || target.IsTokenFromEnvironment))
-            head.Append("Authorization: ").Append(AuthorizationOf(token, call)).Append("\r\n");
+            request.Headers.TryAddWithoutValidation("Authorization", AuthorizationOf(token, call));
         if (call.Body is { } body)
-            head.Append(CultureInfo.InvariantCulture, $"Content-Type: application/json\r\nContent-Length: {body.Length}\r\n");
-        if (call.Headers is { } headers)
-        {
-            foreach (var (name, value) in headers)
-                head.Append(CultureInfo.InvariantCulture, $"{name}: {value}\r\n");
-        }
-
-        return Encoding.Latin1.GetBytes(head.Append("\r\n").ToString());
+            request.Content = new ByteArrayContent(body) { Headers = { ContentType = new("application/json") } };
+        foreach (var (name, value) in call.Headers ?? [])
+            request.Headers.TryAddWithoutValidation(name, value);
+        return request;
     }
-
-    // RFC 6455 requires SHA-1. It only shows that the other side is a WebSocket server, and protects nothing.
-#pragma warning disable CA5350
-    private static string AcceptFor(string key) =>
-        Convert.ToBase64String(SHA1.HashData(Encoding.ASCII.GetBytes(key + WebSocketKeySuffix)));
-#pragma warning restore CA5350
 
     private CliException Late(ApiRequest call, TimeSpan deadline) =>
         new(ExitCode.Unreachable, $"{target} did not respond within {deadline.TotalSeconds:0} s.", HintFor(call));
@@ -235,7 +200,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         }
         catch (IOException e)
         {
-            throw new CliException(ExitCode.Unreachable, $"Connection to {target} lost: {e.Message}.", HintFor(call), e);
+            throw new CliException(ExitCode.Unreachable, $"Connection to {target} lost: {e.Message.TrimEnd('.')}.", HintFor(call), e);
         }
     }
 }

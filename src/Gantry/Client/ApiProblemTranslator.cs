@@ -10,7 +10,7 @@ internal static class ApiProblemTranslator
 {
     private const int MaxProblemLength = 1024 * 1024;
 
-    public static async Task<CliException> ReadAsync(HttpResponse answer, ApiAddress address, CancellationToken ct)
+    public static async Task<CliException> ReadAsync(HttpExchange answer, ApiAddress address, CancellationToken ct)
     {
         if (answer.ContentType.StartsWith("application/problem+json", StringComparison.OrdinalIgnoreCase))
         {
@@ -80,7 +80,7 @@ internal sealed class LengthLimitedStream(Stream inner, long maxLength) : Unseek
     {
         var count = await inner.ReadAsync(buffer, cancellationToken);
         _read += count;
-        return _read <= maxLength ? count : throw new HttpFormatException($"the response is longer than {maxLength} bytes");
+        return _read <= maxLength ? count : throw new IOException($"the response is longer than {maxLength} bytes");
     }
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>

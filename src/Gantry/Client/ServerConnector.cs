@@ -84,7 +84,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         {
             return address switch
             {
-                ApiAddress.UnixSocketAddress socket => OpenSocket(socket),
+                ApiAddress.UnixSocketAddress socket => await OpenSocketAsync(socket, ct),
                 ApiAddress.Https https => await OpenAndFollowAsync(https, ct),
                 _ => throw new InvalidOperationException($"Unsupported type of address: {address}."),
             };
@@ -110,15 +110,22 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     }
 
     // No timeout needed: the kernel answers at once, whether anybody listens or not.
-    private static Stream OpenSocket(ApiAddress.UnixSocketAddress address)
+    private static async Task<Stream> OpenSocketAsync(ApiAddress.UnixSocketAddress address, CancellationToken ct)
     {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            return UnixSocketStream.Open(address.Path);
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(address.Path), ct);
+            return new NetworkStream(socket, ownsSocket: true);
         }
         catch (ArgumentOutOfRangeException e)
         {
             throw CliException.Usage($"The socket path {address.Path} is too long: {e.Message}", "Start the server with a shorter --socket.");
+        }
+        finally
+        {
+            if (!socket.Connected)
+                socket.Dispose();
         }
     }
 
@@ -246,17 +253,16 @@ internal static class CaReplacementDetector
     {
         try
         {
-            await connection.WriteAsync(Encoding.ASCII.GetBytes($"GET /v1/link/authority HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n"), ct);
-            await connection.FlushAsync(ct);
-            await using var answer = await HttpResponse.ReadAsync(connection, ct);
+            using var request = HttpExchange.CreateRequest("GET", host, "/v1/link/authority");
+            await using var answer = await HttpExchange.SendAsync(connection, request, ct);
             var bytes = new byte[LongestAuthorities];
             var length = await answer.Body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
             var shown = new X509Certificate2Collection();
-            if (answer.IsSuccess)
+            if (answer.Response.IsSuccessStatusCode)
                 shown.ImportFromPem(Encoding.ASCII.GetString(bytes, 0, length));
             return shown.FirstOrDefault(authority => HasSigned(authority, server))?.ExportCertificatePem();
         }
-        catch (Exception unheard) when (unheard is IOException or HttpFormatException or CryptographicException)
+        catch (Exception unheard) when (unheard is IOException or CryptographicException)
         {
             return null;
         }

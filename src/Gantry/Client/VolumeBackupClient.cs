@@ -19,7 +19,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
         {
             await VolumeArchiveChecksum.VerifyAsync(answer.Body, to, ct);
         }
-        catch (Exception broken) when (broken is InvalidDataException or HttpFormatException || IsConnection(broken))
+        catch (Exception broken) when (broken is InvalidDataException || IsConnection(broken))
         {
             throw new CliException(ExitCode.Error, $"The backup of volume {volume} is incomplete, because the connection was lost or Docker failed.", "Check the nodes with 'gantry node ls', then retry.", broken);
         }

@@ -123,10 +123,10 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
         }
     }
 
-    private void CheckClock(HttpResponse answer)
+    private void CheckClock(HttpExchange answer)
     {
         // For a server on this machine, both clocks are the same.
-        if (IsElsewhere && DateTimeOffset.TryParse(answer.Headers.GetValueOrDefault("date"), out var there))
+        if (IsElsewhere && answer.Response.Headers.Date is { } there)
             _checks.Add(ClockCheck.Of(there - session.Time.GetUtcNow(), "server") with { Name = "server clock", Part = DoctorCheckComponent.Server });
     }
 

@@ -5,8 +5,8 @@ namespace Gantry.Output;
 /// <summary>System calls on file descriptors, for the few places where the runtime's wrappers cost more than the work itself.</summary>
 internal static partial class FileDescriptorIo
 {
-    public const short Readable = 1;
-    public const short Writable = 4;
+    private const short Readable = 1;
+    private const short Writable = 4;
 
     private const int Interrupted = 4;
 
@@ -47,47 +47,13 @@ internal static partial class FileDescriptorIo
     /// <param name="events"><see cref="Readable"/> or <see cref="Writable"/>.</param>
     /// <param name="milliseconds">-1 waits forever.</param>
     /// <returns>True if the descriptor is ready or the other side has closed it; false after the timeout or a signal.</returns>
-    public static unsafe bool Poll(int descriptor, short events, int milliseconds)
+    private static unsafe bool Poll(int descriptor, short events, int milliseconds)
     {
         // A struct pollfd is the descriptor, then a word with the requested events in its lower half and the returned
         // ones in its upper half.
         var request = stackalloc int[] { descriptor, events };
         return PollAll(request, 1, milliseconds) > 0;
     }
-
-    /// <returns>A stream socket that is connected to the path; null if that fails for any reason.</returns>
-    public static unsafe int? Connect(ReadOnlySpan<byte> path)
-    {
-        const int unix = 1;
-        const int streamClosedInChildren = 1 | 0x80000;
-        const int addressSize = 110;
-
-        // A struct sockaddr_un on Linux: two bytes for the family, 108 for the path and its terminating zero.
-        if (!OperatingSystem.IsLinux() || path.Length > addressSize - 3)
-            return null;
-        var address = stackalloc byte[addressSize];
-        new Span<byte>(address, addressSize).Clear();
-        address[0] = unix;
-        path.CopyTo(new Span<byte>(address + 2, addressSize - 3));
-        var descriptor = OpenSocket(unix, streamClosedInChildren, 0);
-        if (descriptor < 0)
-            return null;
-        if (ConnectSocket(descriptor, address, addressSize) == 0)
-            return descriptor;
-        Close(descriptor);
-        return null;
-    }
-
-    /// <returns>A new descriptor for the same file; both must be closed.</returns>
-    /// <exception cref="FileDescriptorException">The process has too many open descriptors.</exception>
-    public static int Duplicate(int descriptor)
-    {
-        const int duplicateClosedInChildren = 1030;
-        var duplicate = Control(descriptor, duplicateClosedInChildren, 0);
-        return duplicate >= 0 ? duplicate : throw new FileDescriptorException(Marshal.GetLastPInvokeError());
-    }
-
-    private static void Close(int descriptor) => _ = CloseOne(descriptor);
 
     // Another process may have made a shared descriptor non-blocking.
     private static void WaitOrThrow(int descriptor, short events)
@@ -107,18 +73,6 @@ internal static partial class FileDescriptorIo
 
     [LibraryImport("libc", EntryPoint = "poll")]
     private static unsafe partial int PollAll(int* requests, nuint count, int milliseconds);
-
-    [LibraryImport("libc", EntryPoint = "close")]
-    private static partial int CloseOne(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
-    private static partial int Control(int descriptor, int command, int argument);
-
-    [LibraryImport("libc", EntryPoint = "socket")]
-    private static partial int OpenSocket(int domain, int type, int protocol);
-
-    [LibraryImport("libc", EntryPoint = "connect")]
-    private static unsafe partial int ConnectSocket(int descriptor, byte* address, int length);
 }
 
 /// <param name="error">The kernel's errno.</param>

@@ -115,15 +115,16 @@ internal sealed class ScriptedServer : IAsyncDisposable
 
     private async Task<ReceivedRequest> ReadAsync(NetworkStream stream)
     {
-        var input = new HttpResponseReader(stream);
+        // Latin-1 has one character for each byte, which is what Content-Length counts.
+        using var input = new StreamReader(stream, Encoding.Latin1, leaveOpen: true);
         var line = await input.ReadLineAsync(_stopping.Token) ?? throw new IOException("The client has gone.");
         var first = line.Split(' ');
         var headers = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         while (await input.ReadLineAsync(_stopping.Token) is { Length: > 0 } header)
             headers[header.Split(": ", 2)[0]] = header.Split(": ", 2)[1];
-        var body = new byte[int.Parse(headers.GetValueOrDefault("Content-Length") ?? "0")];
-        for (var read = 0; read < body.Length;)
-            read += await input.ReadAsync(body.AsMemory(read), _stopping.Token);
-        return new ReceivedRequest($"{first[0]} {first[1]}", headers, Encoding.UTF8.GetString(body));
+        var body = new char[int.Parse(headers.GetValueOrDefault("Content-Length") ?? "0")];
+        if (body.Length > 0)
+            await input.ReadBlockAsync(body, _stopping.Token);
+        return new ReceivedRequest($"{first[0]} {first[1]}", headers, Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(body)));
     }
 }
