@@ -94,7 +94,7 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
 
         if (IsS3)
         {
-            using var storage = new S3BackupClient(place, endpoint, environment.Variable, environment.Time);
+            using var storage = new S3BackupClient(place, endpoint, environment.Variable);
             await storage.WriteAsync(write, ct);
             return;
         }
@@ -109,7 +109,7 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
         if (IsStandardStream)
             return environment.In;
         if (IsS3)
-            return await new S3BackupClient(place, endpoint, environment.Variable, environment.Time).OpenAsync(ct);
+            return await new S3BackupClient(place, endpoint, environment.Variable).OpenAsync(ct);
         FileStream? file = null;
         try
         {
