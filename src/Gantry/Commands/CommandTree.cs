@@ -30,7 +30,7 @@ internal static class CommandTree
         "deploy" => DeployCommand.Create(parts),
         "plan" => PlanCommand.Create(parts),
         "validate" => ValidateCommand.Create(parts),
-        "config" => ComposeConfigCommand.CreateWithStored(parts),
+        "config" => SecretCommands.CreateConfig(parts),
         "stack" => StackCommands.Create(parts),
         "service" => ServiceCommands.Create(parts),
         "task" => TaskCommands.Create(parts),

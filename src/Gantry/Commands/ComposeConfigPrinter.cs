@@ -106,21 +106,11 @@ internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfig
 }
 
 /// <summary>
-/// <c>gantry config</c> and <c>gantry stack config</c>: prints the merged compose files with all names resolved;
+/// <c>gantry stack config</c>: prints the merged compose files with all names resolved;
 /// offline.
 /// </summary>
 internal static class ComposeConfigCommand
 {
-    /// <summary>The same, with subcommands for the configs that the cluster stores, as in docker.</summary>
-    public static Command CreateWithStored(SharedArguments parts)
-    {
-        var command = Create(parts);
-        command.Description = "Without a subcommand: print the merged compose files with all variables resolved, which needs no server. With one: manage the cluster's configs, the files that services mount with 'configs:'";
-        foreach (var subcommand in SecretCommands.SubcommandsOf(parts, SecretKind.Config))
-            command.Add(subcommand);
-        return command;
-    }
-
     public static Command Create(SharedArguments parts)
     {
         var stack = SharedArguments.Optional(parts.Stack(), "Stack name (default: `name:` in the compose file, or the directory name)");

@@ -13,8 +13,11 @@ internal static class SecretCommands
     public static Command Create(SharedArguments parts) =>
         new Command("secret", "Manage secrets").With([.. SubcommandsOf(parts, SecretKind.Secret), CreateRotateKey(parts)]);
 
+    public static Command CreateConfig(SharedArguments parts) =>
+        new Command("config", "Manage configs. To print the merged compose files, use 'gantry stack config'").With(SubcommandsOf(parts, SecretKind.Config));
+
     /// <summary>The commands that secrets and configs share.</summary>
-    public static Command[] SubcommandsOf(SharedArguments parts, SecretKind kind) =>
+    private static Command[] SubcommandsOf(SharedArguments parts, SecretKind kind) =>
         [CreateSet(parts, kind, isNew: true), CreateSet(parts, kind, isNew: false), CreateLs(parts, kind), CreateInspect(parts, kind), CreateRm(parts, kind), .. SecretHistoryCommands.Create(parts, kind)];
 
     private static ListCommandDefinition<SecretItem> Listing() => new(

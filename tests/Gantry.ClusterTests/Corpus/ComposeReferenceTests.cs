@@ -48,7 +48,7 @@ public sealed class ComposeReferenceTests : IDisposable
     private async Task<bool> AcceptsAsync(string program, JsonNode entry)
     {
         var path = Path.Combine(_copy.FullName, $"{entry["path"]}");
-        string[] arguments = program == Reference ? ["-f", path, "config"] : ["config", "-f", path];
+        string[] arguments = program == Reference ? ["-f", path, "config"] : ["stack", "config", "-f", path];
         var result = await HostTool.TryRunAsync(Ct,
         [
             "unshare", "--net", "env", "-i", "-C", Path.GetDirectoryName(path)!, "HOME=/nonexistent",

@@ -14,7 +14,7 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
     {
         _project.Write("compose.yaml", "name: shop\nservices: {web: {image: x, env_file: /dev/zero}}\n");
 
-        var result = await new CliRun(home: _project.Path).RunAsync("config", "--allow-outside");
+        var result = await new CliRun(home: _project.Path).RunAsync("stack", "config", "--allow-outside");
 
         Assert.Equal((7, "error: The env file /dev/zero is larger than 16 MiB.\nhint: Check that you specified the right file.\n"), (result.ExitCode, result.Error));
     }
@@ -28,7 +28,7 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
         using (var made = Process.Start("mkfifo", pipe))
             await made.WaitForExitAsync(interrupt.Token);
 
-        var running = Task.Run(() => new CliRun(home: _project.Path).RunAsync(interrupt.Token, "config"), TestContext.Current.CancellationToken);
+        var running = Task.Run(() => new CliRun(home: _project.Path).RunAsync(interrupt.Token, "stack", "config"), TestContext.Current.CancellationToken);
         await interrupt.CancelAsync();
 
         Assert.Equal(130, (await running.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken)).ExitCode);
@@ -45,7 +45,7 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
         using (var made = Process.Start("mkfifo", pipe))
             await made.WaitForExitAsync(TestContext.Current.CancellationToken);
 
-        var running = Task.Run(() => new CliRun(home: _project.Path).RunAsync("config"), TestContext.Current.CancellationToken);
+        var running = Task.Run(() => new CliRun(home: _project.Path).RunAsync("stack", "config"), TestContext.Current.CancellationToken);
         await File.WriteAllTextAsync(pipe, "A=from the pipe\n", TestContext.Current.CancellationToken);
 
         Assert.Contains("A: from the pipe", (await running).Out, StringComparison.Ordinal);
@@ -63,7 +63,7 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
             _project.Write($"{folder}/common.env", "A=b\n");
         _project.Write("repo/app/compose.yaml", $"services: {{web: {{image: x, env_file: {file}}}}}\n");
 
-        var result = await new CliRun(home: _project.Path).RunAsync("config", "-f", "repo/app/compose.yaml");
+        var result = await new CliRun(home: _project.Path).RunAsync("stack", "config", "-f", "repo/app/compose.yaml");
 
         Assert.Equal(exitCode, result.ExitCode);
     }

@@ -42,7 +42,7 @@ public sealed class ConfigTests : IDisposable
         foreach (var line in new[] { "", "-o json", "--no-interpolate", "--services", "--profile dev --services", "--images", "--volumes", "--networks", "--profiles", "--environment", "--hash *", "--hash web,db", "--hash web,nobody", "-q" })
         {
             var result = await RunAsync(line);
-            told.Append($"$ gantry config {line}".TrimEnd()).Append('\n').Append(result.Out).Append(result.Error).Append(result.ExitCode == 0 ? "" : $"[{result.ExitCode}]\n").Append('\n');
+            told.Append($"$ gantry stack config {line}".TrimEnd()).Append('\n').Append(result.Out).Append(result.Error).Append(result.ExitCode == 0 ? "" : $"[{result.ExitCode}]\n").Append('\n');
         }
 
         // The paths of bind mounts are in the hashes.
@@ -99,7 +99,7 @@ public sealed class ConfigTests : IDisposable
         _project.Write("b.env", "V=2\n");
         var run = new CliRun(home: _project.Path) { ["A"] = "a" };
 
-        var written = await run.RunAsync("config", "--no-interpolate");
+        var written = await run.RunAsync("stack", "config", "--no-interpolate");
         _project.Write("compose.yaml", written.Out);
         run["TAG"] = "1";
         var again = await run.RunAsync("stack", "config");
@@ -112,7 +112,7 @@ public sealed class ConfigTests : IDisposable
     }
 
     private Task<CliResult> RunAsync(string line) =>
-        new CliRun(home: _project.Path).RunAsync(["config", .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
+        new CliRun(home: _project.Path).RunAsync(["stack", "config", .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
 
     private static async Task ExpectAsync(string file, string told, [CallerFilePath] string here = "")
     {
