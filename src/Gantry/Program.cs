@@ -13,7 +13,7 @@ internal static class Program
         using var stopping = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
-        return await CommandLineRunner.RunAsync(args, environment, () => [RunServerCommand.Create(environment), RunWorkerCommand.Create(environment)], stopping.Token);
+        return await CommandLineRunner.RunAsync(args, environment, MachineCommands.AddTo, stopping.Token);
 
         void Stop(PosixSignalContext signal)
         {

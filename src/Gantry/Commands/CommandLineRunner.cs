@@ -7,11 +7,10 @@ namespace Gantry.Commands;
 /// <summary>Runs one command line: parses it, executes it, and converts every outcome to text and an exit code.</summary>
 internal static class CommandLineRunner
 {
-    /// <param name="roles">Commands that run a part of the cluster in this process; all others are clients.</param>
     public static async Task<int> RunAsync(
-        IReadOnlyList<string> args, CliEnvironment environment, Func<IReadOnlyList<Command>> roles, CancellationToken ct)
+        IReadOnlyList<string> args, CliEnvironment environment, CommandTreeExtension extension, CancellationToken ct)
     {
-        var code = await OutcomeAsync(() => ParseAndRunAsync(args, environment, roles, ct), args, environment, ct);
+        var code = await OutcomeAsync(() => ParseAndRunAsync(args, environment, extension, ct), args, environment, ct);
 
         // Flushing the output can fail too. If the reader closed it early, the exit code stays the same.
         var flushed = await OutcomeAsync(() => FlushAsync(environment), args, environment, ct);
@@ -54,12 +53,12 @@ internal static class CommandLineRunner
     }
 
     private static async Task<int> ParseAndRunAsync(
-        IReadOnlyList<string> args, CliEnvironment environment, Func<IReadOnlyList<Command>> roles, CancellationToken ct)
+        IReadOnlyList<string> args, CliEnvironment environment, CommandTreeExtension extension, CancellationToken ct)
     {
         // What scripts and installers ask of every program.
         if (args is ["--version"])
             args = ["version", "--client"];
-        var root = CommandTree.For(args, environment, roles);
+        var root = CommandTree.Create(environment, extension, new CompletionNameProvider());
         var parsed = root.Parse(ExecArgumentSplitter.Separated(args), new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (CommandLineErrorReporter.OfUnknownOption(parsed) is { } unknown)
             throw unknown;
@@ -97,7 +96,7 @@ internal static class CommandLineErrorReporter
         var unknown = arguments.FirstOrDefault(t => t.Value.Length > 1 && t.Value[0] == '-' && own.Contains(t));
         if (unknown is null)
             return null;
-        var path = PathOf(parsed);
+        var path = parsed.CommandResult.Command.GetFullName();
         return CliException.Usage(
             $"Unknown option {unknown.Value} for '{path}'.",
             Nearest(parsed.CommandResult.Command, unknown.Value) is { } meant
@@ -108,7 +107,7 @@ internal static class CommandLineErrorReporter
     public static CliException Of(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
-        var path = PathOf(parsed);
+        var path = parsed.CommandResult.Command.GetFullName();
         var wrong = parsed.UnmatchedTokens.Count > 0 ? parsed.UnmatchedTokens[0] : null;
         if (wrong is not null && Nearest(command, wrong) is { } meant)
             return CliException.Usage($"Unknown command or argument '{wrong}' for '{path}'.", $"Did you mean '{meant}'? See {path} --help.");
@@ -120,14 +119,6 @@ internal static class CommandLineErrorReporter
             ? $"'{path}' needs a subcommand: {string.Join(", ", command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name))}."
             : wrong is not null ? $"Unknown argument '{wrong}' for '{path}'." : parsed.Errors[0].Message;
         return CliException.Usage(message, $"See {path} --help.");
-    }
-
-    private static string PathOf(ParseResult parsed)
-    {
-        var names = new List<string>();
-        for (var result = parsed.CommandResult; result is not null; result = result.Parent as CommandResult)
-            names.Insert(0, result.Command is RootCommand ? "gantry" : result.Command.Name);
-        return string.Join(' ', names);
     }
 
     private static string? Nearest(Command command, string typed)

@@ -105,23 +105,23 @@ internal static class CompletionScriptCommand
 /// <summary><c>gantry __complete -- WORD…</c>: prints the candidates for the last word. For completion scripts.</summary>
 internal static class CompletionCandidatesCommand
 {
-    public static Command Create(SharedArguments parts, Func<IReadOnlyList<Command>> roles)
+    public static Command Create(SharedArguments parts, CommandTreeExtension extension)
     {
         var words = new Argument<string[]>("WORD") { Arity = ArgumentArity.ZeroOrMore };
         return new Command("__complete", "Print the completions that the completion scripts request") { Hidden = true }.With(words)
             .Does(parts, async (session, ct) =>
             {
-                foreach (var candidate in await CandidatesAsync(session, session.Get(words), roles, ct))
+                foreach (var candidate in await CandidatesAsync(session, session.Get(words), extension, ct))
                     session.Printer.Line(TerminalTextSanitizer.Of(candidate));
                 return ExitCode.Ok;
             });
     }
 
     private static async Task<IReadOnlyList<string>> CandidatesAsync(
-        CommandContext session, IReadOnlyList<string> words, Func<IReadOnlyList<Command>> roles, CancellationToken ct)
+        CommandContext session, IReadOnlyList<string> words, CommandTreeExtension extension, CancellationToken ct)
     {
         var names = new CompletionNameProvider();
-        var root = CommandTree.Create(session.Environment, roles, names);
+        var root = CommandTree.Create(session.Environment, extension, names);
         var candidates = Candidates(root, words);
         if (names.Wanted.Count == 0)
             return candidates;

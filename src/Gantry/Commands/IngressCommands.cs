@@ -2,7 +2,6 @@ using System.CommandLine;
 using Gantry.Client;
 using Gantry.Model.Api;
 using Gantry.Output;
-using Gantry.Roles;
 
 namespace Gantry.Commands;
 
@@ -15,9 +14,7 @@ internal static class IngressCommands
         CertificateCommands.CreateLs(parts, "certs"),
         CreatePause(parts, "pause", "Pause the ingress of one or more services, for example during a migration. Requests wait up to 30 s for 'resume', then fail with status 503"),
         CreatePause(parts, "resume", "Forward requests to one or more services again, after 'gantry ingress pause'"),
-        new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(parts)),
-        CreateKeep(),
-        CreateServe());
+        new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(parts)));
 
     private static Command CreateLs(SharedArguments parts) =>
         SharedArguments.List("Show the status of the ingress proxy on each node").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
@@ -72,34 +69,4 @@ internal static class IngressCommands
             session.Printer.Line(CaddyfileWriter.Of((await session.Api.GetAsync(ApiPathBuilder.Of("ingress-routes"), ApiJsonContext.Default.ListResponseIngressRouteItem, ct)).Items).TrimEnd());
             return ExitCode.Ok;
         });
-
-    // These two are started by workers, not by people.
-    private static Command CreateKeep()
-    {
-        var folder = ServerAndWorkerOptions.Text("--folder", "Directory of the ingress", "DIR");
-        var owner = ServerAndWorkerOptions.Text("--owner", "Data directory of the node", "DIR");
-        var http = ServerAndWorkerOptions.Text("--http", "Address for HTTP", "ADDR:PORT");
-        var https = ServerAndWorkerOptions.Text("--https", "Address for HTTPS", "ADDR:PORT");
-        var command = new Command("keep", "Keep the ingress of this node running") { folder, owner, http, https };
-        command.Hidden = true;
-        command.SetAction((parsed, ct) => IngressProcessRunner.KeepAsync(
-            parsed.GetValue(folder) ?? "",
-            parsed.GetValue(owner) ?? "",
-            parsed.GetValue(http) is { } plain ? ServerOptionsParser.Endpoint("--http", plain) : null,
-            parsed.GetValue(https) is { } secure ? ServerOptionsParser.Endpoint("--https", secure) : null,
-            ct));
-        return command;
-    }
-
-    private static Command CreateServe()
-    {
-        var folder = ServerAndWorkerOptions.Text("--folder", "Directory of the ingress", "DIR");
-        var owner = ServerAndWorkerOptions.Text("--owner", "Data directory of the node", "DIR");
-        var http = ServerAndWorkerOptions.Text("--http", "File descriptor of the HTTP socket", "NUMBER");
-        var https = ServerAndWorkerOptions.Text("--https", "File descriptor of the HTTPS socket", "NUMBER");
-        var command = new Command("serve", "Serve requests on inherited sockets") { folder, owner, http, https };
-        command.Hidden = true;
-        command.SetAction((parsed, ct) => IngressProcessRunner.ServeAsync(parsed.GetValue(folder) ?? "", parsed.GetValue(owner) ?? "", parsed.GetValue(http), parsed.GetValue(https), ct));
-        return command;
-    }
 }

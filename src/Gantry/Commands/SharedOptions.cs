@@ -95,6 +95,10 @@ internal sealed class TimeoutOption(string what, int minutes)
 
 internal static class CommandBuilderExtensions
 {
+    /// <returns>For example <c>gantry stack ls</c>.</returns>
+    public static string GetFullName(this Command command) =>
+        command.Parents.FirstOrDefault() is Command parent ? $"{parent.GetFullName()} {command.Name}" : "gantry";
+
     extension(Command command)
     {
         /// <summary>Sets the command's action, which returns the exit code.</summary>

@@ -84,7 +84,7 @@ internal sealed class PageBrowser : IAsyncDisposable
         from command in Commands.Keys
         let words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..]
         let environment = CliEnvironment.OfProcess()
-        from error in CommandTree.For(words, environment, () => [RunWorkerCommand.Create(environment)]).Parse(words).Errors
+        from error in CommandTree.Create(environment, MachineCommands.AddTo, new CompletionNameProvider()).Parse(words).Errors
         select $"{command}: {error.Message}";
 
     /// <summary>Where the pictures of this run are.</summary>

@@ -41,7 +41,7 @@ internal sealed class CliRun
         using var output = new MemoryStream();
         using var error = new MemoryStream();
         var environment = EnvironmentOf(output, error);
-        var code = await CommandLineRunner.RunAsync(args, environment, () => [RunServerCommand.Create(environment)], ct);
+        var code = await CommandLineRunner.RunAsync(args, environment, MachineCommands.AddTo, ct);
         return new CliResult(code, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()));
     }
 

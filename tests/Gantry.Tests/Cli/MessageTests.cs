@@ -42,7 +42,9 @@ public sealed class MessageTests
     {
         List<string> text = ["# Help. An option that several commands share is listed at the first of them.\n"];
         var environment = new CliRun().EnvironmentOf(Stream.Null, Stream.Null);
-        Describe(CommandTree.Create(environment, () => [RunServerCommand.Create(environment), RunWorkerCommand.Create(environment)], new CompletionNameProvider()), "gantry", [], text);
+        Describe(CommandTree.Create(environment, MachineCommands.AddTo, new CompletionNameProvider()), "gantry", [], text);
+
+        text.Add($"\n$ gantry --help\n{(await new CliRun().RunAsync("--help")).Out}");
 
         text.Add("\n# Errors of the command line\n");
         foreach (var line in Lines)
