@@ -44,6 +44,11 @@ make_package() {
     command install -D -m 644 "packaging/systemd/$unit.service" "$root/lib/systemd/system/$unit.service"
     sed -i 's|/usr/local/bin/gantry|/usr/bin/gantry|' "$root/lib/systemd/system/$unit.service"
   done
+  command install -D -m 644 packaging/completions/gantry.bash "$root/usr/share/bash-completion/completions/gantry"
+  command install -D -m 644 packaging/completions/gantry.zsh "$root/usr/share/zsh/vendor-completions/_gantry"
+  command install -D -m 644 packaging/completions/gantry.fish "$root/usr/share/fish/vendor_completions.d/gantry.fish"
+  command install -D -m 644 packaging/man/gantry.1 "$root/usr/share/man/man1/gantry.1"
+  gzip -9n "$root/usr/share/man/man1/gantry.1"
   command install -D -m 644 LICENSE "$root/usr/share/doc/gantry/copyright"
   command install -D -m 755 -t "$root/DEBIAN" packaging/deb/postinst packaging/deb/prerm packaging/deb/postrm
   sed "s/@VERSION@/$version/; s/@ARCH@/$arch/; s/@SIZE@/$(du -sk "$root/usr" | cut -f1)/" packaging/deb/control >"$root/DEBIAN/control"

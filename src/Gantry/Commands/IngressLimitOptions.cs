@@ -24,18 +24,18 @@ internal sealed class IngressLimitOptions
 
     /// <exception cref="CliException">A value is invalid.</exception>
     public IngressLimits Read(LayeredConfiguration values) => new(
-        values.Given(_headerBytes, "GANTRY_INGRESS_MAX_HEADER_BYTES") is { } text ? ParseBytes(text) : IngressLimits.Default.MaxHeaderBytes,
-        ReadTimeout(values, _headerTimeout, "GANTRY_INGRESS_HEADER_TIMEOUT") ?? IngressLimits.Default.HeaderTimeout,
-        ReadTimeout(values, _keepAliveTimeout, "GANTRY_INGRESS_KEEPALIVE_TIMEOUT") ?? IngressLimits.Default.KeepAliveTimeout);
+        values.Given(_headerBytes) is { } text ? ParseBytes(text) : IngressLimits.Default.MaxHeaderBytes,
+        ReadTimeout(values, _headerTimeout) ?? IngressLimits.Default.HeaderTimeout,
+        ReadTimeout(values, _keepAliveTimeout) ?? IngressLimits.Default.KeepAliveTimeout);
 
     private int ParseBytes(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes is >= MinHeaderBytes and <= MaxHeaderBytes
             ? bytes
             : throw CliException.Usage($"{_headerBytes.Name} {text}: must be a number from {MinHeaderBytes} to {MaxHeaderBytes}.");
 
-    private static TimeSpan? ReadTimeout(LayeredConfiguration values, Option<string?> option, string variable)
+    private static TimeSpan? ReadTimeout(LayeredConfiguration values, Option<string?> option)
     {
-        if (values.Given(option, variable) is not { } text)
+        if (values.Given(option) is not { } text)
             return null;
         return TimeOptionParser.Parse(option.Name, text) is { TotalSeconds: >= 1, TotalHours: <= 24 } timeout
             ? timeout

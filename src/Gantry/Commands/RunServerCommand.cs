@@ -42,20 +42,20 @@ internal static class RunServerCommand
             var worker = machine.Read(values);
             var settings = new ServerSettings(
                 worker.DataDirectory,
-                ServerOptionsParser.SocketPath(values.Value(socket, "GANTRY_SOCKET", "/run/gantry/gantry.sock")),
+                ServerOptionsParser.SocketPath(values.Value(socket, "/run/gantry/gantry.sock")),
                 worker.Engine,
-                ServerOptionsParser.Endpoint("--api-listen", values.Value(api, "GANTRY_API_LISTEN", $"0.0.0.0:{ApiPort}")),
-                ServerOptionsParser.Endpoint("--telemetry-listen", values.Value(telemetry, "GANTRY_TELEMETRY_LISTEN", $"127.0.0.1:{TelemetryPort}")),
+                ServerOptionsParser.Endpoint("--api-listen", values.Value(api, $"0.0.0.0:{ApiPort}")),
+                ServerOptionsParser.Endpoint("--telemetry-listen", values.Value(telemetry, $"127.0.0.1:{TelemetryPort}")),
                 worker.Advertise,
                 worker.Name,
                 worker.DnsListen,
                 worker.MeshPort)
             {
-                Acme = ServerOptionsParser.Acme(values.Given(directory, "GANTRY_ACME_DIRECTORY"), values.Given(email, "GANTRY_ACME_EMAIL"), values.Given(roots, "GANTRY_ACME_CA")),
+                Acme = ServerOptionsParser.Acme(values.Given(directory), values.Given(email), values.Given(roots)),
                 Ingress = worker.Ingress,
-                TlsSans = [.. values.Value(sans, "GANTRY_TLS_SAN", "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(n => ServerOptionsParser.Host(sans.Name, n))],
-                UiListen = ServerAndWorkerOptions.Listener(values, ui, "GANTRY_UI_LISTEN", $"0.0.0.0:{UiPort}"),
-                SecretsPassphrase = values.Given(passphrase, "GANTRY_SECRETS_PASSPHRASE_FILE") is { } file ? ServerOptionsParser.Passphrase(file) : null,
+                TlsSans = [.. values.Value(sans, "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(n => ServerOptionsParser.Host(sans.Name, n))],
+                UiListen = ServerAndWorkerOptions.Listener(values, ui, $"0.0.0.0:{UiPort}"),
+                SecretsPassphrase = values.Given(passphrase) is { } file ? ServerOptionsParser.Passphrase(file) : null,
             };
             return new ServerRunner(settings, environment).RunAsync(ct);
         });

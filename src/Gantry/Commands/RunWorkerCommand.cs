@@ -28,7 +28,7 @@ internal static class RunWorkerCommand
         {
             var values = new LayeredConfiguration(parsed, environment, ServerConfigFile.Read(parsed.GetValue(config), [.. machine.Names, ServerAndWorkerOptions.NameOf(join), ServerAndWorkerOptions.NameOf(token)]));
             var settings = machine.Read(values);
-            return new StandaloneWorkerRunner(settings, values.Given(join, "GANTRY_JOIN") is { } manager ? AddressOf("--join", manager) : null, TokenOf(values.Given(token, "GANTRY_TOKEN")), environment).RunAsync(ct);
+            return new StandaloneWorkerRunner(settings, values.Given(join) is { } manager ? AddressOf("--join", manager) : null, TokenOf(values.Given(token)), environment).RunAsync(ct);
         });
         return command;
     }
@@ -68,14 +68,14 @@ internal static class WorkerUninstallCommand
         command.SetAction(async (parsed, ct) =>
         {
             var values = new LayeredConfiguration(parsed, environment, new Dictionary<string, string>());
-            var folder = Path.GetFullPath(values.Value(dataDir, "GANTRY_DATA_DIR", "/var/lib/gantry"));
+            var folder = Path.GetFullPath(values.Value(dataDir, "/var/lib/gantry"));
             var node = new NodeCredentialsStore(folder).Read() ?? throw new CliException(ExitCode.NotFound, $"{folder} is not the data directory of a worker.", "Specify the data directory with --data-dir.");
             using var held = await WorkerSingleInstanceLock.TakeAsync(folder, TimeSpan.Zero, TimeProvider.System, ct);
             var printer = new Printer(environment);
             if (!parsed.GetValue(yes) && !await ConfirmationPrompt.OfAsync(printer, $"Remove all containers of node {node.Name} and the data directory {folder}?", ct))
                 return ExitCode.Error;
 
-            using var docker = new DockerEngine(EngineAddress.From(values.Given(engine, "GANTRY_ENGINE"), values.Variable("DOCKER_HOST")), TimeProvider.System);
+            using var docker = new DockerEngine(EngineAddress.From(values.Given(engine), values.Variable("DOCKER_HOST")), TimeProvider.System);
             var (containers, networks) = await RemoveAsync(docker, node.ClusterId, ct);
             await new PortRouteReconciler(node.ClusterId[..RandomId.ShownLength], NullLogger<PortRouteReconciler>.Instance).RemoveAllAsync(ct);
             await new MeshInterface(WorkerComponents.MeshNameOf(node.Id), key: null).RemoveAsync(ct);

@@ -47,26 +47,26 @@ internal sealed class ServerAndWorkerOptions
     }
 
     public WorkerSettings Read(LayeredConfiguration values) => new(
-        Path.GetFullPath(values.Value(_dataDir, "GANTRY_DATA_DIR", "/var/lib/gantry")),
+        Path.GetFullPath(values.Value(_dataDir, "/var/lib/gantry")),
         EngineOf(values),
-        ServerOptionsParser.Host(_advertise.Name, values.Value(_advertise, "GANTRY_ADVERTISE", AdvertiseAddressDetector.First())),
-        ServerOptionsParser.NodeName(values.Value(_name, "GANTRY_NAME", Dns.GetHostName())),
-        Listener(values, _dns, "GANTRY_DNS_LISTEN", $"127.0.0.1:{DnsPort}"),
-        ServerOptionsParser.Port("--mesh-port", values.Value(_meshPort, "GANTRY_MESH_PORT", "51820")))
+        ServerOptionsParser.Host(_advertise.Name, values.Value(_advertise, AdvertiseAddressDetector.First())),
+        ServerOptionsParser.NodeName(values.Value(_name, Dns.GetHostName())),
+        Listener(values, _dns, $"127.0.0.1:{DnsPort}"),
+        ServerOptionsParser.Port("--mesh-port", values.Value(_meshPort, "51820")))
     {
-        IsAdvertiseDetected = values.Given(_advertise, "GANTRY_ADVERTISE") is null,
+        IsAdvertiseDetected = values.Given(_advertise) is null,
         Ingress = new IngressListenerSettings(
-            Listener(values, _ingress, "GANTRY_INGRESS_LISTEN", $"[::]:{HttpPort}"),
-            Listener(values, _ingressTls, "GANTRY_INGRESS_TLS_LISTEN", $"[::]:{HttpsPort}"))
+            Listener(values, _ingress, $"[::]:{HttpPort}"),
+            Listener(values, _ingressTls, $"[::]:{HttpsPort}"))
         {
-            TrustedProxies = [.. Ranges(values.Value(_ingressProxies, "GANTRY_INGRESS_TRUSTED_PROXIES", ""))],
+            TrustedProxies = [.. Ranges(values.Value(_ingressProxies, ""))],
             Limits = _ingressLimits.Read(values),
         },
     };
 
     /// <returns>Null for <c>off</c>.</returns>
-    public static IPEndPoint? Listener(LayeredConfiguration values, Option<string?> option, string variable, string otherwise) =>
-        values.Value(option, variable, otherwise) is var address && address == "off" ? null : ServerOptionsParser.Endpoint(option.Name, address);
+    public static IPEndPoint? Listener(LayeredConfiguration values, Option<string?> option, string otherwise) =>
+        values.Value(option, otherwise) is var address && address == "off" ? null : ServerOptionsParser.Endpoint(option.Name, address);
 
     private IEnumerable<string> Ranges(string text) =>
         from word in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
@@ -77,7 +77,7 @@ internal sealed class ServerAndWorkerOptions
     {
         try
         {
-            return EngineAddress.From(values.Given(_engine, "GANTRY_ENGINE"), values.Variable("DOCKER_HOST"));
+            return EngineAddress.From(values.Given(_engine), values.Variable("DOCKER_HOST"));
         }
         catch (FormatException wrong)
         {
@@ -89,10 +89,13 @@ internal sealed class ServerAndWorkerOptions
 /// <summary>Settings of a server or worker. Flags take precedence over <c>GANTRY_*</c>, and these over the configuration file.</summary>
 internal sealed class LayeredConfiguration(ParseResult parsed, CliEnvironment environment, IReadOnlyDictionary<string, string> file)
 {
+    /// <returns><c>GANTRY_DATA_DIR</c> for <c>--data-dir</c>.</returns>
+    public static string GetVariableName(Option option) => $"GANTRY_{option.Name.TrimStart('-').Replace('-', '_').ToUpperInvariant()}";
+
     public string? Variable(string name) => environment.Variable(name);
 
-    public string? Given(Option<string?> option, string variable) =>
-        parsed.GetValue(option) ?? environment.Variable(variable) ?? file.GetValueOrDefault(ServerAndWorkerOptions.NameOf(option));
+    public string? Given(Option<string?> option) =>
+        parsed.GetValue(option) ?? environment.Variable(GetVariableName(option)) ?? file.GetValueOrDefault(ServerAndWorkerOptions.NameOf(option));
 
-    public string Value(Option<string?> option, string variable, string otherwise) => Given(option, variable) ?? otherwise;
+    public string Value(Option<string?> option, string otherwise) => Given(option) ?? otherwise;
 }

@@ -10,7 +10,7 @@ public sealed class CompletionTests
     public async Task The_bash_script_is_what_bash_can_read()
     {
         using var folder = new TempFolder();
-        var path = folder.Write("script", CompletionScripts.For("bash"));
+        var path = folder.Write("script", CompletionScripts.Read("bash"));
 
         using var process = Process.Start(new ProcessStartInfo("bash", ["-n", path]) { RedirectStandardError = true })!;
         var errors = await process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
@@ -23,7 +23,7 @@ public sealed class CompletionTests
     public async Task Bash_gets_the_candidates_for_the_word_under_the_cursor()
     {
         using var folder = new TempFolder();
-        var path = folder.Write("script", CompletionScripts.For("bash"));
+        var path = folder.Write("script", CompletionScripts.Read("bash"));
         const string session = "gantry() { printf '%s\\n' \"got:$*\"; }; source \"$0\"; COMP_WORDS=(gantry stack r); COMP_CWORD=2; _gantry; echo \"${COMPREPLY[0]}\"";
 
         using var process = Process.Start(new ProcessStartInfo("bash", ["-c", session, path]) { RedirectStandardOutput = true })!;

@@ -1,9 +1,9 @@
 using System.CommandLine;
-using System.Runtime.CompilerServices;
 using Gantry.Commands;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Tests.Manager.Api;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Cli;
 
@@ -72,10 +72,7 @@ public sealed class MessageTests
             text.Add($"{method} {path}{(body is null ? "" : $" {body}")}\n  {problem.Status} {problem.Code}: {problem.Detail}\n");
         }
 
-        var (file, all) = (GoldenFile(), string.Concat(text));
-        if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-            await File.WriteAllTextAsync(file, all, TestContext.Current.CancellationToken);
-        Assert.Equal(await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken), all);
+        GeneratedFile.AssertIsCurrent("tests/Fixtures/messages.txt", string.Concat(text));
     }
 
     private static IEnumerable<(string? Service, DeploymentTrigger Kind)> ChangesOf(DeploymentTrigger kind) => kind switch
@@ -110,7 +107,4 @@ public sealed class MessageTests
         foreach (var child in command.Subcommands.Where(c => !c.Hidden))
             Describe(child, $"{path} {child.Name}", listed, text);
     }
-
-    private static string GoldenFile([CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "Fixtures", "messages.txt"));
 }

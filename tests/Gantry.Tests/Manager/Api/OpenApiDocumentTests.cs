@@ -1,6 +1,8 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Gantry.Manager.Api.OpenApi;
 using Gantry.Model.Api;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Manager.Api;
 
@@ -10,6 +12,14 @@ public sealed class OpenApiDocumentTests
     private static readonly string[] Conditions = ["Idempotency-Key", "If-Match", "If-None-Match", "Last-Event-ID"];
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_document_in_the_repository_is_current()
+    {
+        await using var rig = await ApiRig.StartAsync();
+
+        GeneratedFile.AssertIsCurrent("docs/openapi.json", $"{JsonNode.Parse(await OpenApiDocumentBuilder.WriteAsync(rig.App.Services, Ct))}\n");
+    }
 
     [Fact]
     public async Task A_header_stands_with_a_route_where_it_is_read_and_nowhere_else()

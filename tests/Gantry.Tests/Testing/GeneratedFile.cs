@@ -1,0 +1,16 @@
+using Gantry.Tests.Architecture;
+
+namespace Gantry.Tests.Testing;
+
+/// <summary>A file in the repository that a test generates. <c>UPDATE=1</c> rewrites it.</summary>
+internal static class GeneratedFile
+{
+    /// <param name="path">From the root of the repository.</param>
+    public static void AssertIsCurrent(string path, string text)
+    {
+        var file = Path.Combine(SourceTreeTests.Root(), path);
+        if (Environment.GetEnvironmentVariable("UPDATE") == "1")
+            File.WriteAllText(file, text);
+        Assert.Equal(File.ReadAllText(file), text);
+    }
+}
