@@ -20,11 +20,8 @@ public static class ObjectStateFormatter
     public static string ReasonOf(TaskItem task) => task.Observed.Reason is var reason && string.Equals(reason.TrimEnd('.'), task.State, StringComparison.OrdinalIgnoreCase) ? "" : reason;
 
     /// <param name="bytes">-1: unknown.</param>
-    public static string Size(double bytes) => bytes switch
-    {
-        < 0 => "",
-        < 1e6 => $"{bytes / 1e3:0} kB",
-        < 1e9 => $"{bytes / 1e6:0} MB",
-        _ => $"{bytes / 1e9:0.0} GB",
-    };
+    public static string Size(double bytes) => bytes < 0 ? "" : ByteSizeFormatter.Text((long)bytes);
+
+    /// <summary>Returns the state of a service, with <c>down</c> for a degraded one that has no ready task.</summary>
+    public static string FormatServiceState(string state, int readyTasks) => state == "degraded" && readyTasks == 0 ? "down" : state;
 }

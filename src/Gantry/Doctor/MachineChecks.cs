@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gantry.Model.Api;
 using Gantry.Output;
 
 namespace Gantry.Doctor;

@@ -390,7 +390,7 @@ public sealed class PageActionTests
         await Page.GetByTitle("In use by shop_db.").WaitForAsync();
         Assert.True(await Button("Remove shop_data").IsDisabledAsync());
         await Button("Measure sizes").ClickAsync();
-        await Cell("3 MB").WaitForAsync();
+        await Cell("2.86MiB").WaitForAsync();
 
         await _browser.OpenAsync("stacks/shop");
         var asked = await Page.RunAndWaitForResponseAsync(() => Button("Get newest images").ClickAsync(), "**/v1/stacks/shop/redeploy");

@@ -1,5 +1,6 @@
 using Gantry.Client;
 using Gantry.Commands;
+using Gantry.Model.Api;
 using Gantry.Output;
 
 namespace Gantry.Tests.Cli;

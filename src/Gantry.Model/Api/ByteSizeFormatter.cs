@@ -1,6 +1,7 @@
-namespace Gantry.Output;
+namespace Gantry.Model.Api;
 
-internal static class ByteSizeFormatter
+/// <summary>Formats sizes in binary units, for the command line and the web UI.</summary>
+public static class ByteSizeFormatter
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 
