@@ -34,7 +34,7 @@ internal sealed class NodeIngressConfigs
     /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
     public static NodeIngressConfigs Of(Snapshot state, ServiceEndpoints endpoints, NodeIngressConfigs? before = null)
     {
-        var read = new TableVersions(state.Tables.Services, state.Tables.Certificates, state.Tables.Secrets, state.Tables.Nodes);
+        var read = new TableVersions(state.Tables.Services, state.Tables.GetNameTable<StoredIngressCertificate>(), state.Tables.Secrets, state.Tables.Nodes);
         return new NodeIngressConfigs(state, read, endpoints, before);
     }
 

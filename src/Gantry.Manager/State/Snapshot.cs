@@ -52,7 +52,7 @@ internal sealed class Snapshot
 
     public IEnumerable<Deployment> Deployments => Tables.Deployments.Values;
 
-    public IEnumerable<StoredRegistryLogin> Registries => Tables.Registries.Values;
+    public IEnumerable<StoredRegistryLogin> Registries => GetAll<StoredRegistryLogin>();
 
     public IEnumerable<JoinToken> JoinTokens => Tables.JoinTokens.Values;
 
@@ -64,11 +64,11 @@ internal sealed class Snapshot
 
     public IEnumerable<JobRun> JobRuns => Tables.JobRuns.Rows.Select(r => (JobRun)r.Value!);
 
-    public IEnumerable<StoredIngressCertificate> Certificates => Tables.Certificates.Values;
+    public IEnumerable<StoredIngressCertificate> Certificates => GetAll<StoredIngressCertificate>();
 
-    public IEnumerable<User> Users => Tables.Users.Values;
+    public IEnumerable<User> Users => GetAll<User>();
 
-    public IEnumerable<UserGroup> UserGroups => Tables.UserGroups.Values;
+    public IEnumerable<UserGroup> UserGroups => GetAll<UserGroup>();
 
     public IEnumerable<Credential> Credentials => Tables.Credentials.Values;
 
@@ -141,13 +141,21 @@ internal sealed class Snapshot
     /// <summary>Oldest first.</summary>
     public IEnumerable<Deployment> DeploymentsOf(string stack) => Tables.DeploymentsByStack.Of(stack);
 
-    public StoredRegistryLogin? FindRegistry(string host) => Tables.Registries.Find(host);
+    /// <summary>Returns all objects of a kind that is registered with <c>DescribeNamed</c>, ordered by name.</summary>
+    public IEnumerable<T> GetAll<T>()
+        where T : class => Tables.GetNameTable<T>().Values;
 
-    public StoredIngressCertificate? FindCertificate(string name) => Tables.Certificates.Find(name);
+    /// <summary>Returns an object of a kind that is registered with <c>DescribeNamed</c>, or null.</summary>
+    public T? FindByName<T>(string name)
+        where T : class => Tables.GetNameTable<T>().Find(name);
 
-    public User? FindUser(string name) => Tables.Users.Find(name);
+    public StoredRegistryLogin? FindRegistry(string host) => FindByName<StoredRegistryLogin>(host);
 
-    public UserGroup? FindUserGroup(string name) => Tables.UserGroups.Find(name);
+    public StoredIngressCertificate? FindCertificate(string name) => FindByName<StoredIngressCertificate>(name);
+
+    public User? FindUser(string name) => FindByName<User>(name);
+
+    public UserGroup? FindUserGroup(string name) => FindByName<UserGroup>(name);
 
     public Credential? Find(CredentialId id) => Tables.Credentials.Find(id.Value);
 

@@ -92,7 +92,7 @@ internal readonly record struct StoredObjectKey
 
     public override string ToString() => $"{ObjectTypeRegistry.Of(Kind).Name} '{Text}'";
 
-    private static StoredObjectKey Named(StoredObjectKind kind, string name, int number = 0) => new(kind, name, default, number);
+    public static StoredObjectKey Named(StoredObjectKind kind, string name, int number = 0) => new(kind, name, default, number);
 }
 
 /// <summary>The kinds of objects in the store. The numbers are written to disk: never change or reuse one.</summary>

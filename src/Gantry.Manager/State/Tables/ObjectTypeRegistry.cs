@@ -70,8 +70,7 @@ internal static class ObjectTypeRegistry
             Deployments = change.In<IdTable<Deployment>>(),
             DeploymentsByStack = t.DeploymentsByStack.With(change.Old, change.New, d => d.Stack, d => (d.CreatedAt, d.Id)),
         }),
-        new ObjectTypeDescriptor<StoredRegistryLogin>(StoredObjectKind.Registry, "registry", r => StoredObjectKey.OfRegistry(r.Host), t => t.Registries, (t, change) =>
-            t with { Registries = change.In<NameTable<StoredRegistryLogin>>() }),
+        DescribeNamed<StoredRegistryLogin>(StoredObjectKind.Registry, "registry", login => login.Host),
         new ObjectTypeDescriptor<JoinToken>(StoredObjectKind.JoinToken, "join token", j => StoredObjectKey.Of(j.Id), t => t.JoinTokens, (t, change) =>
             t with { JoinTokens = change.In<IdTable<JoinToken>>() }),
         new ObjectTypeDescriptor<ImageInventory>(StoredObjectKind.ImageInventory, "list of images", i => StoredObjectKey.OfImages(i.NodeId), t => t.Images, (t, change) =>
@@ -80,12 +79,9 @@ internal static class ObjectTypeRegistry
             t with { Secrets = change.In<NumberedRevisionTable<string, StoredSecretVersion>>() }),
         new ObjectTypeDescriptor<JobRun>(StoredObjectKind.JobRun, "job run", r => StoredObjectKey.OfRun(r.ServiceId, r.Number), t => t.JobRuns, (t, change) =>
             t with { JobRuns = change.In<NumberedRevisionTable<RandomId, JobRun>>() }),
-        new ObjectTypeDescriptor<StoredIngressCertificate>(StoredObjectKind.Certificate, "certificate", c => StoredObjectKey.OfCertificate(c.Name), t => t.Certificates, (t, change) =>
-            t with { Certificates = change.In<NameTable<StoredIngressCertificate>>() }),
-        new ObjectTypeDescriptor<User>(StoredObjectKind.User, "user", u => StoredObjectKey.OfUser(u.Name), t => t.Users, (t, change) =>
-            t with { Users = change.In<NameTable<User>>() }),
-        new ObjectTypeDescriptor<UserGroup>(StoredObjectKind.UserGroup, "group", g => StoredObjectKey.OfUserGroup(g.Name), t => t.UserGroups, (t, change) =>
-            t with { UserGroups = change.In<NameTable<UserGroup>>() }),
+        DescribeNamed<StoredIngressCertificate>(StoredObjectKind.Certificate, "certificate", certificate => certificate.Name),
+        DescribeNamed<User>(StoredObjectKind.User, "user", user => user.Name),
+        DescribeNamed<UserGroup>(StoredObjectKind.UserGroup, "group", group => group.Name),
         new ObjectTypeDescriptor<Credential>(StoredObjectKind.Credential, "credential", c => StoredObjectKey.Of(c.Id), t => t.Credentials, (t, change) =>
             t with { Credentials = change.In<IdTable<Credential>>() }),
         new ObjectTypeDescriptor<EventSeal>(StoredObjectKind.EventSeal, "seal of events", s => StoredObjectKey.OfEventSeal(s.After), t => t.EventSeals, (t, change) =>
@@ -106,6 +102,15 @@ internal static class ObjectTypeRegistry
 
     /// <param name="value">A record from the store.</param>
     public static ObjectTypeDescriptor Of(object value) => ByType[value.GetType()];
+
+    /// <summary>Describes a kind that is identified by its name and has no index. It needs no other code in the store.</summary>
+    private static ObjectTypeDescriptor<T> DescribeNamed<T>(StoredObjectKind kind, string displayName, Func<T, string> getName)
+        where T : class => new(
+            kind,
+            displayName,
+            value => StoredObjectKey.Named(kind, getName(value)),
+            tables => tables.GetNameTable<T>(),
+            (tables, change) => tables with { NameTables = tables.NameTables.SetItem(typeof(T), change.Table) });
 }
 
 /// <summary>What the store needs to know about one kind of object.</summary>

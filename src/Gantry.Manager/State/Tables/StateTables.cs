@@ -6,7 +6,6 @@ using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
-using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
@@ -56,8 +55,6 @@ internal sealed record StateTables
     public NameIndex<(DateTimeOffset, DeploymentId), Deployment> DeploymentsByStack { get; init; } =
         NameIndex<(DateTimeOffset, DeploymentId), Deployment>.Empty;
 
-    public NameTable<StoredRegistryLogin> Registries { get; init; } = NameTable<StoredRegistryLogin>.Empty;
-
     public IdTable<JoinToken> JoinTokens { get; init; } = IdTable<JoinToken>.Empty;
 
     public IdTable<ImageInventory> Images { get; init; } = IdTable<ImageInventory>.Empty;
@@ -68,18 +65,18 @@ internal sealed record StateTables
     public NumberedRevisionTable<RandomId, JobRun> JobRuns { get; init; } = new(
         key => key.Id, ImmutableSortedDictionary<RandomId, ImmutableSortedDictionary<int, VersionedValue<JobRun>>>.Empty);
 
-    public NameTable<StoredIngressCertificate> Certificates { get; init; } = NameTable<StoredIngressCertificate>.Empty;
-
-    public NameTable<User> Users { get; init; } = NameTable<User>.Empty;
-
-    public NameTable<UserGroup> UserGroups { get; init; } = NameTable<UserGroup>.Empty;
-
     public IdTable<Credential> Credentials { get; init; } = IdTable<Credential>.Empty;
 
     public NameTable<EventSeal> EventSeals { get; init; } = NameTable<EventSeal>.Empty;
 
+    /// <summary>The tables of the kinds that have a name and no index, by the type of their objects.</summary>
+    public ImmutableDictionary<Type, ObjectTable> NameTables { get; init; } = [];
+
     /// <summary>The claims of all objects, see <see cref="ObjectTypeDescriptor.ClaimsOf"/>.</summary>
     public ResourceClaimIndex Claims { get; init; } = ResourceClaimIndex.Empty;
+
+    public NameTable<T> GetNameTable<T>()
+        where T : class => (NameTable<T>?)NameTables.GetValueOrDefault(typeof(T)) ?? NameTable<T>.Empty;
 
     public ObjectTable Of(StoredObjectKind kind) => ObjectTypeRegistry.Of(kind).TableIn(this);
 }
