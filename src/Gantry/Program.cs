@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using Gantry.Commands;
-using Gantry.Output;
+using Gantry.Cli;
+using Gantry.Cli.Output;
 
 namespace Gantry;
 

@@ -1,6 +1,6 @@
-using Gantry.Manager.Planning;
-using Gantry.Manager.Reconcile;
-using Gantry.Manager.Schedule;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Ids;

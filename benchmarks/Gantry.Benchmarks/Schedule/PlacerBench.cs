@@ -1,4 +1,4 @@
-using Gantry.Manager.Schedule;
+using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 

@@ -1,4 +1,4 @@
-using Gantry.Manager.Planning;
+using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Ids;

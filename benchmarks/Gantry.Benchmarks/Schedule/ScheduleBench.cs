@@ -1,4 +1,4 @@
-using Gantry.Manager.Schedule;
+using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Ids;

@@ -91,85 +91,9 @@ internal sealed class AffinityResolver(
     }
 }
 
-/// <summary>Parses <c>x-gantry.affinity</c> and <c>x-gantry.anti_affinity</c>: a service's name alone, or with a weight.</summary>
-internal static class AffinityMapper
-{
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> Near = EntryTable("services.*.x-gantry.affinity[]");
-
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> Apart = EntryTable("services.*.x-gantry.anti_affinity[]");
-
-    public static void Read(ServiceDeclaration service, YamlValue value, bool isApart)
-    {
-        foreach (var item in value.Items())
-        {
-            var affinity = item.Node is YamlNode.Scalar ? new ServiceAffinity(item.Word() ?? "") : ReadEntry(item, isApart ? Apart : Near);
-            if (affinity.Service.Length > 0)
-                service.Affinities.Add(new AffinityDeclaration(affinity, isApart, item.Path, item.Position));
-        }
-    }
-
-    private static ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> EntryTable(string place) => new(
-        place,
-        new Dictionary<string, Action<ImmutableRecordBuilder<ServiceAffinity>, YamlValue>>
-        {
-            ["service"] = static (d, v) => d.Value = d.Value with { Service = v.Word() ?? "" },
-            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = NodePreferenceMapper.Weight(v, least: 1) },
-        });
-
-    private static ServiceAffinity ReadEntry(YamlValue item, ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> table)
-    {
-        var draft = new ImmutableRecordBuilder<ServiceAffinity>(new ServiceAffinity(""));
-        table.Read(item, draft);
-        if (item.Node is YamlNode.Mapping map && map["service"] is null or { IsNull: true })
-            item.Error("bad_affinity", $"{item.Path} has no service.", "Add `service:` with the name of another service in this file.");
-        return draft.Value;
-    }
-}
-
 /// <summary>One entry of <c>affinity</c> or <c>anti_affinity</c>.</summary>
 /// <param name="Path">For messages: <c>services.web.x-gantry.affinity[0]</c>.</param>
 internal sealed record AffinityDeclaration(ServiceAffinity Affinity, bool IsApart, string Path, SourcePosition At)
 {
     public bool MustHold => Affinity.Weight is null;
-}
-
-/// <summary>Parses <c>x-gantry.prefer</c>: constraints that nodes should meet, with weights.</summary>
-internal static class NodePreferenceMapper
-{
-    private const int Most = 100;
-
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<NodePreference>> Table = new(
-        "services.*.x-gantry.prefer[]",
-        new Dictionary<string, Action<ImmutableRecordBuilder<NodePreference>, YamlValue>>
-        {
-            ["constraint"] = static (d, v) => d.Value = d.Value with { Constraint = v.Word() ?? "" },
-            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = Weight(v, least: -Most) ?? d.Value.Weight },
-        });
-
-    public static void Read(ServiceDeclaration service, YamlValue value)
-    {
-        var preferences = new List<NodePreference>();
-        foreach (var item in value.Items())
-        {
-            var draft = new ImmutableRecordBuilder<NodePreference>(new NodePreference("", Most));
-            Table.Read(item, draft);
-            if (item.Node is YamlNode.Mapping map && map["constraint"] is null or { IsNull: true })
-                item.Error("bad_preference", $"{item.Path} has no constraint.", "For example `constraint: node.labels.disk == ssd`.");
-            preferences.Add(draft.Value);
-        }
-
-        service.Preferences = value;
-        service.Placement = service.Placement with { Preferences = preferences };
-    }
-
-    /// <returns>Null, with a problem, if it is not a valid weight.</returns>
-    public static int? Weight(YamlValue value, int least)
-    {
-        if (value.Int(least) is not { } weight)
-            return null;
-        if (weight is not 0 and <= Most)
-            return weight;
-        value.Error("bad_number", $"{value.Path} must be from {least} to {Most}{(least < 0 ? ", and not 0" : "")}, but it is {weight}.");
-        return null;
-    }
 }

@@ -1,6 +1,5 @@
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
-using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
@@ -65,78 +64,5 @@ internal static class JobPolicyMapper
         var map = service.Value.Node as YamlNode.Mapping;
         return service.DeployRestart is null ? map?["restart"]?.Position
             : (((map?["deploy"] as YamlNode.Mapping)?["restart_policy"] as YamlNode.Mapping)?["condition"])?.Position;
-    }
-}
-
-/// <summary><c>x-gantry.job</c> while its keys are being read.</summary>
-internal sealed class ComposeJobDeclaration
-{
-    public JobPolicy Policy { get; set; } = JobPolicy.Default;
-
-    /// <summary>Null when nothing is set that the rest of the service does not say.</summary>
-    public JobPolicy? Settings => Policy == JobPolicy.Default ? null : Policy;
-
-    public ValueWithPosition<int>? Completions { get; set; }
-
-    public ValueWithPosition<int>? Retries { get; set; }
-
-    public ValueWithPosition<TimeSpan>? Backoff { get; set; }
-}
-
-/// <summary><c>x-gantry.cron</c> of a service: when it runs.</summary>
-internal static class CronPolicyMapper
-{
-    // Any time will do: a schedule that has no time in the decades after it never has one.
-    private static readonly DateTimeOffset SomeTime = new(2024, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
-    private static readonly Dictionary<string, CronOverlapPolicy> Overlaps = new() { ["allow"] = CronOverlapPolicy.Allow, ["forbid"] = CronOverlapPolicy.Forbid, ["replace"] = CronOverlapPolicy.Replace };
-
-    private static readonly Dictionary<string, CronMissedRunPolicy> Misses = new() { ["run"] = CronMissedRunPolicy.Run, ["skip"] = CronMissedRunPolicy.Skip };
-
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<CronPolicy>> Table = new(
-        "services.*.x-gantry.cron",
-        new Dictionary<string, Action<ImmutableRecordBuilder<CronPolicy>, YamlValue>>
-        {
-            ["history"] = static (d, v) => d.Value = d.Value with { History = v.Int(least: 1) },
-            ["jitter"] = static (d, v) => d.Value = d.Value with { Jitter = v.Duration() ?? default },
-            ["missed"] = static (d, v) => d.Value = v.TryChoice(Misses, out var missed) ? d.Value with { Missed = missed } : d.Value,
-            ["overlap"] = static (d, v) => d.Value = v.TryChoice(Overlaps, out var overlap) ? d.Value with { Overlap = overlap } : d.Value,
-            ["schedule"] = static (d, v) => d.Value = d.Value with { Schedule = ReadSchedule(v) },
-            ["timezone"] = static (d, v) => d.Value = d.Value with { TimeZone = ReadZone(v) },
-        });
-
-    public static CronPolicy Read(YamlValue value)
-    {
-        var draft = new ImmutableRecordBuilder<CronPolicy>(new CronPolicy(""));
-        Table.Read(value, draft);
-        if (value.Node is YamlNode.Mapping map && map["schedule"] is null)
-            value.Error("bad_schedule", $"{value.Path} has no schedule.", "Add one, for example `schedule: \"0 3 * * *\"` for every night at three.");
-        return draft.Value;
-    }
-
-    public static string ReadSchedule(YamlValue value)
-    {
-        if (value.Word() is not { } text)
-            return "";
-        if (CronSchedule.TryParse(text, null) is not { } schedule)
-        {
-            var fields = text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length;
-            value.Error("bad_schedule", $"{value.Path} is not a valid schedule: {value.Shown}.", fields is 6 or 7
-                ? "Remove the fields for seconds and years. Use only minute, hour, day of the month, month, day of the week."
-                : "Write minute, hour, day of the month, month and day of the week, for example `0 3 * * *`, or @hourly, @daily, @weekly, @monthly.");
-        }
-        else if (schedule.Next(SomeTime) is null)
-        {
-            value.Error("bad_schedule", $"{value.Path} never runs: no date matches {value.Shown}.", "Correct the day or the month of the schedule.");
-        }
-
-        return text;
-    }
-
-    public static string? ReadZone(YamlValue value)
-    {
-        if (value.Word() is { } name && CronSchedule.FindZone(name) is null)
-            value.Error("bad_schedule", $"{value.Path}: unknown time zone {value.Shown}.", "Use a name such as Europe/Berlin. If the name is correct, install the package tzdata on the server. The default is UTC.");
-        return value.Node is YamlNode.Scalar { Text: { Length: > 0 } text } ? text : null;
     }
 }

@@ -82,11 +82,3 @@ internal static class RolloutPolicyMapper
         return percent;
     }
 }
-
-/// <summary>The release section of a service while its keys are being read.</summary>
-internal sealed class RolloutPolicyDeclaration
-{
-    public RolloutPolicy Value { get; set; } = RolloutPolicy.Default;
-
-    public IReadOnlyList<string>? PreDeploy { get; set; }
-}

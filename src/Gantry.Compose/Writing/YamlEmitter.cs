@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
-using Gantry.Compose.Reading;
 
 namespace Gantry.Compose.Writing;
 
@@ -93,37 +91,4 @@ internal static class YamlEmitter
 
         return quoted.Append('"').ToString();
     }
-}
-
-/// <summary>
-/// Decides which texts need no quotes in block YAML: those that YAML 1.1 and 1.2 parsers read as the same text. In case
-/// of doubt they are quoted.
-/// </summary>
-internal static partial class YamlQuotingRules
-{
-    public static bool Is(string text) =>
-        Beginning().IsMatch(text) &&
-        text[^1] is not (' ' or ':') &&
-        text.All(c => c is >= ' ' and <= '~') &&
-        !text.Contains(": ", StringComparison.Ordinal) &&
-        !text.Contains(" #", StringComparison.Ordinal) &&
-        YamlScalarKindResolver.KindOf(text) is ScalarKind.Text &&
-        !OldWord().IsMatch(text) &&
-        (!OldNumber().IsMatch(text) || Address().IsMatch(text));
-
-    // A word, an absolute or relative path, an option.
-    [GeneratedRegex(@"\A(?:[A-Za-z0-9/]|_[A-Za-z]|\.{1,2}/|--?[A-Za-z])")]
-    private static partial Regex Beginning();
-
-    // source: yaml.org/type/bool.html, null.html
-    [GeneratedRegex(@"\A(?:y|n|yes|no|on|off|true|false|null)\z", RegexOptions.IgnoreCase)]
-    private static partial Regex OldWord();
-
-    // Base 60 (22:22), binary, octal and hexadecimal numbers, thousands separators (_ or comma), and dates with or
-    // without a time. source: yaml.org/type/int.html, float.html, timestamp.html
-    [GeneratedRegex(@"\A(?:[0-9][0-9:._,+eE-]*|0[box][0-9a-fA-F_]+|[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}(?:[Tt \t].*)?)\z")]
-    private static partial Regex OldNumber();
-
-    [GeneratedRegex(@"\A[0-9]{1,3}(?:\.[0-9]{1,3}){3}\z")]
-    private static partial Regex Address();
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
@@ -134,36 +133,5 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         public TrustedProxies? Proxies { get; } = Config.TrustedProxies.Count == 0 ? null : new(Config.TrustedProxies);
 
         public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    }
-}
-
-/// <summary>Counts requests by service.</summary>
-internal sealed class ServiceRequestCounters
-{
-    private readonly ConcurrentDictionary<string, Counter> _services = new(StringComparer.Ordinal);
-
-    /// <summary>Ordered by name.</summary>
-    public IReadOnlyList<ServiceIngressTraffic> Totals => [.. _services.OrderBy(s => s.Key, StringComparer.Ordinal).Select(s => s.Value.TotalOf(s.Key))];
-
-    /// <param name="service">Full name, or <c>-</c> for requests without a route.</param>
-    public void Count(string service, int status, TimeSpan elapsed) =>
-        _services.GetOrAdd(service, static _ => new Counter()).Add(isFailure: status >= 500, elapsed);
-
-    private sealed class Counter
-    {
-        private long _requests;
-        private long _failures;
-        private long _microseconds;
-
-        public void Add(bool isFailure, TimeSpan elapsed)
-        {
-            Interlocked.Increment(ref _requests);
-            if (isFailure)
-                Interlocked.Increment(ref _failures);
-            Interlocked.Add(ref _microseconds, (long)elapsed.TotalMicroseconds);
-        }
-
-        public ServiceIngressTraffic TotalOf(string service) =>
-            new(service, Interlocked.Read(ref _requests), Interlocked.Read(ref _failures), Interlocked.Read(ref _microseconds) / 1e6);
     }
 }

@@ -74,15 +74,3 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
         return http.Request.ContentLength > rule.MaxBodyBytes;
     }
 }
-
-/// <summary>An answer of the ingress itself.</summary>
-/// <param name="Header">Null: no further one.</param>
-internal sealed record DirectResponse(int Status, string Text, string? Header = null, string? Value = null);
-
-/// <summary>The client's address, in the form in which people write it.</summary>
-internal static class ClientAddress
-{
-    /// <returns>Null if it is unknown.</returns>
-    public static IPAddress? Of(HttpContext http) =>
-        http.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : http.Connection.RemoteIpAddress;
-}

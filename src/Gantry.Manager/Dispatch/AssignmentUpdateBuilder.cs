@@ -113,48 +113,6 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
     }
 }
 
-/// <summary>Which revisions' state a node has applied, from the versions that it acknowledges.</summary>
-internal sealed class AppliedRevisionTracker
-{
-    private readonly Lock _lock = new();
-    private readonly Queue<(long Version, long Revision)> _sent = [];
-    private long _revision = -1;
-
-    /// <summary>It has applied everything that was sent.</summary>
-    public bool IsUpToDate
-    {
-        get
-        {
-            lock (_lock)
-                return _sent.Count == 0;
-        }
-    }
-
-    public void Sent(long version, long revision)
-    {
-        lock (_lock)
-            _sent.Enqueue((version, revision));
-    }
-
-    /// <returns>False when that was known.</returns>
-    public bool Acknowledge(long version)
-    {
-        lock (_lock)
-        {
-            var isNews = false;
-            for (; _sent.TryPeek(out var oldest) && oldest.Version <= version; isNews = true)
-                _revision = _sent.Dequeue().Revision;
-            return isNews;
-        }
-    }
-
-    public bool Reaches(long revision)
-    {
-        lock (_lock)
-            return _revision >= revision;
-    }
-}
-
 /// <summary>
 /// The tables of a snapshot, other than tasks, that assignments are built from. Two frames are equal when none of the
 /// tables changed.
@@ -163,36 +121,4 @@ internal sealed record AssignmentInputs(object Services, object Revisions, objec
 {
     public static AssignmentInputs Of(Snapshot state) =>
         new(state.Tables.Services, state.Tables.ServiceRevisions, state.Tables.Networks, state.Tables.Volumes);
-}
-
-/// <summary>
-/// Limits the rate at which all nodes together are sent DNS updates. Below the limit they are sent at once; above it
-/// nodes take turns, and each gets the newest names when its turn comes. DNS updates must not delay task assignments.
-/// </summary>
-internal sealed class DnsUpdateThrottle(TimeProvider time)
-{
-    private const double BytesPerSecond = 25e6;
-
-    /// <summary>Size of one address in a message.</summary>
-    private const int BytesPerReplica = 20;
-
-    /// <summary>Shorter waits are not worth a timer.</summary>
-    private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(10);
-
-    private readonly Lock _lock = new();
-    private long _freeAt = time.GetTimestamp();
-
-    /// <param name="replicas">How many addresses are to be sent; zero or less takes no time.</param>
-    /// <returns>How long to wait before sending; zero: send now.</returns>
-    public TimeSpan TakeTurn(int replicas)
-    {
-        lock (_lock)
-        {
-            var now = time.GetTimestamp();
-            var turn = _freeAt > now ? _freeAt : now;
-            _freeAt = turn + (long)(Math.Max(0, replicas) * BytesPerReplica / BytesPerSecond * time.TimestampFrequency);
-            var wait = time.GetElapsedTime(now, turn);
-            return replicas <= 0 || wait < Least ? TimeSpan.Zero : wait;
-        }
-    }
 }

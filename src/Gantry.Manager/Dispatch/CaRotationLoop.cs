@@ -1,5 +1,5 @@
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
-using Gantry.Manager.Security;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Faults;

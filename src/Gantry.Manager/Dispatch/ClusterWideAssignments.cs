@@ -1,4 +1,4 @@
-using Gantry.Manager.Endpoints;
+using Gantry.Manager.Orchestration.Endpoints;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Volumes;

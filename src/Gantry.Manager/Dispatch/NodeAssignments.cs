@@ -1,5 +1,5 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
-using Gantry.Manager.Volumes;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Networks;

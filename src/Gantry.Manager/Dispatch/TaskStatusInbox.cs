@@ -1,8 +1,7 @@
 using System.Threading.Channels;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
-using Gantry.Manager.Volumes;
 using Gantry.Model.Events;
-using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
@@ -212,21 +211,4 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
     internal sealed record IgnoredReport(string Task, TaskState From, TaskState To);
 
     private sealed record PendingReport(TaskStatusReport Report, TaskCompletionSource Stored);
-}
-
-/// <summary>
-/// Finds engine warnings that are reported for the first time. Each is reported once per node and service revision, so
-/// that 60 replicas with the same limit do not cause 60 events. Covers one batch of reports.
-/// </summary>
-/// <param name="before">The state before the batch.</param>
-internal sealed class EngineWarningDeduplicator(Snapshot before)
-{
-    private readonly HashSet<(ServiceId Service, int Revision, NodeId Node, string Words)> _told = [];
-
-    public IEnumerable<string> Of(ServiceTask task) => task.NodeId is { } node
-        ? task.Observed.EngineWarnings.Where(words => _told.Add((task.ServiceId, task.Revision, node, words)) && !IsKnown(task, node, words))
-        : [];
-
-    private bool IsKnown(ServiceTask task, NodeId node, string words) => before.TasksOn(node).Any(other =>
-        other.ServiceId == task.ServiceId && other.Revision == task.Revision && other.Observed.EngineWarnings.Contains(words));
 }

@@ -1,6 +1,6 @@
 using Gantry.Manager.Leadership;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
-using Gantry.Manager.Volumes;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Gantry.Manager.Security;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;

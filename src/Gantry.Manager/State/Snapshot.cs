@@ -14,7 +14,6 @@ using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Users;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
 
 namespace Gantry.Manager.State;
 
@@ -182,48 +181,4 @@ internal sealed class Snapshot
     }
 
     internal VersionedValue<object> Read(in StoredObjectKey key) => Tables.Of(key.Kind).Read(key);
-}
-
-/// <summary>Reuses the previous list object if the content is unchanged, so that lists can be compared by reference.</summary>
-internal static class ListInterner
-{
-    extension<T>(IReadOnlyList<T> now)
-    {
-        /// <returns>The previous list if both are equal.</returns>
-        public IReadOnlyList<T> Unless(IReadOnlyList<T>? before) => before is not null && now.SequenceEqual(before) ? before : now;
-    }
-}
-
-/// <summary>Stores services, and creates a new revision when their containers would change.</summary>
-internal static class ServiceRevisionExtensions
-{
-    extension(Transaction tx)
-    {
-        /// <summary>
-        /// Stores the service. Creates a new revision only if its containers would differ from those of every stored
-        /// revision: going back to an earlier spec reuses its revision and the tasks that still run it.
-        /// </summary>
-        public Service PutRevised(Service service, DateTimeOffset now)
-        {
-            var container = service.Container;
-            var hash = CanonicalJson.HashOf(container);
-            var revisions = tx.State.RevisionsOf(service.Id).ToList();
-            if (revisions.LastOrDefault(r => r.Hash == hash) is { } known)
-            {
-                service = service with { Revision = known.Number };
-                if (!ReferenceEquals(known.FileSpec, service.FileSpec))
-                    tx.Put(known with { FileSpec = service.FileSpec });
-            }
-            else
-            {
-                service = service with { Revision = revisions.Count == 0 ? 1 : revisions[^1].Number + 1 };
-                tx.Put(new ServiceRevision(service.Id, service.Revision, hash, container, now) { FileSpec = service.FileSpec });
-            }
-
-            if (!service.IsSkipped)
-                service = service with { SkippedRevision = null };
-            tx.Put(service);
-            return service;
-        }
-    }
 }

@@ -1,5 +1,3 @@
-using System.Text.Json.Serialization;
-using Gantry.Model.Json;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Model.Api;
@@ -26,20 +24,4 @@ public sealed record DeployRequest(
     /// Lets a service start with an empty volume at a path where it now has data in a volume without a name. That volume is kept.
     /// </summary>
     public bool AllowEmptyVolumes { get; init; }
-}
-
-/// <summary>When a deploy resolves image tags to digests.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<ImageTagResolutionMode>))]
-public enum ImageTagResolutionMode
-{
-    Unrecognized = -1,
-
-    /// <summary>When an image's name in the file changes: the first node that pulls it determines the digest.</summary>
-    Changed,
-
-    /// <summary>At every deploy, by asking the registries.</summary>
-    Always,
-
-    /// <summary>Never: each node runs the image that it has under this name.</summary>
-    Never,
 }

@@ -3,12 +3,3 @@ namespace Gantry.Model.Api;
 /// <summary>The images that a prune removed from the nodes, or would remove in a dry run.</summary>
 /// <param name="Missing">Names of the nodes that did not respond.</param>
 public sealed record ImagePruneResponse(IReadOnlyList<PrunedImage> Items, IReadOnlyList<string> Missing);
-
-/// <summary>One image on one node.</summary>
-/// <param name="Name">Its first tag, or its ID if it has none.</param>
-/// <param name="Bytes">Includes layers that other images share, so less may be freed.</param>
-public sealed record PrunedImage(string Name, long Bytes)
-{
-    /// <summary>The node's name; set by the manager.</summary>
-    public string Node { get; init => field = value ?? ""; } = "";
-}

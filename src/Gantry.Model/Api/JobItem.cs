@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 
@@ -28,13 +27,3 @@ public sealed record JobItem(
     /// <inheritdoc cref="CronSchedule.RunsAtClockChange"/>
     public IReadOnlyList<DateTimeOffset> ClockChangeRuns { get; init => field = value ?? []; } = [];
 }
-
-/// <summary>Body of <c>POST /v1/services/{service}/runs/cancel</c>.</summary>
-/// <param name="Run">Number of the run; null for all that have not finished.</param>
-public sealed record CancelJobRunsRequest(int? Run = null);
-
-/// <summary>Body of <c>POST /v1/services/{service}/run-once</c>.</summary>
-/// <param name="Command">Replaces the service's command; its entrypoint stays.</param>
-/// <param name="IsOpen">Instead of the command, the container only waits, for commands by exec.</param>
-/// <param name="AwaitsClient">The container starts once a client has attached to it, or after 15 s without one.</param>
-public sealed record OneOffCommandRequest(IReadOnlyList<string> Command, bool IsOpen = false, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AwaitsClient = false);

@@ -1,4 +1,3 @@
-using Gantry.Model.Deployments;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Model.Api;
@@ -22,14 +21,3 @@ public sealed record StackItem(
 /// <param name="Files">The compose files, in merge order.</param>
 /// <param name="Named">Text files that they name, such as those of configs; never a secret's.</param>
 public sealed record StackFiles(int Revision, IReadOnlyList<BundleFile> Files, IReadOnlyList<BundleFile> Named);
-
-/// <summary>One deployed version of a stack.</summary>
-/// <param name="State">How its deployment ended; null when that is no longer on record.</param>
-/// <param name="Message">The message given by the user who deployed it.</param>
-/// <param name="Reason">Why its deployment failed.</param>
-public sealed record StackRevisionItem(
-    int Revision, bool IsCurrent, DateTimeOffset CreatedAt, string CreatedBy, DeploymentState? State, string? Message, string? Reason);
-
-/// <summary>What differs between two revisions of a stack.</summary>
-/// <param name="Changes">One line each, for people; values that may be secrets are not shown.</param>
-public sealed record StackRevisionDifference(string Stack, int From, int To, IReadOnlyList<string> Changes);

@@ -1,5 +1,4 @@
 using Gantry.Model.Ids;
-using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Model.Api;
@@ -43,21 +42,4 @@ public sealed record TaskItem(
     /// when the task has ended.
     /// </summary>
     public string? NodeProblem { get; init; }
-}
-
-/// <param name="CpuShare">Cores in use, for example 0.25.</param>
-/// <param name="MemoryLimitBytes">0 means no limit.</param>
-public sealed record TaskResourceUsage(string Task, string Node, double CpuShare, long MemoryBytes, long MemoryLimitBytes, long Pids)
-{
-    /// <summary>Null: its worker does not measure it.</summary>
-    public IoRates? Io { get; init; }
-}
-
-/// <summary>One line of a task's output. Logs are a stream of these, one JSON document per line.</summary>
-/// <param name="Stream"><c>stdout</c>, <c>stderr</c>, or <see cref="OwnStream"/>.</param>
-/// <param name="At">Timestamp from the engine's clock.</param>
-public sealed record LogLine(string Task, string Stream, DateTimeOffset At, string Text)
-{
-    /// <summary>The stream of Gantry's own messages: why a task's output cannot be read.</summary>
-    public const string OwnStream = "gantry";
 }

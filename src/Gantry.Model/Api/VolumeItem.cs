@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using Gantry.Model.Networks;
 
 namespace Gantry.Model.Api;
 
@@ -43,49 +42,7 @@ public sealed record VolumeItem(
 public sealed record VolumeMoveItem(
     string Id, string From, string To, Volumes.VolumeMovePhase Phase, IReadOnlyList<string> Volumes, long CopiedBytes, long TotalBytes, string? Message);
 
-/// <param name="Items">One for each volume and node.</param>
-/// <param name="Missing">Names of nodes that did not answer.</param>
-public sealed record VolumeDiskUsageResponse(IReadOnlyList<Volumes.VolumeDiskUsage> Items, IReadOnlyList<string> Missing);
-
-/// <param name="Subnets">CIDR by node name.</param>
-/// <param name="Problems">Why a node cannot get a subnet, by node name.</param>
-public sealed record NetworkItem(
-    string Name,
-    string? Stack,
-    string Driver,
-    bool External,
-    bool Internal,
-    IReadOnlyDictionary<string, string> Subnets,
-    IReadOnlyDictionary<string, string> Problems)
-{
-    /// <summary>
-    /// How the existing network differs from what the file asks for, by node name: <c>internal: false → true</c>. Empty
-    /// when it does not.
-    /// </summary>
-    public IReadOnlyDictionary<string, string> Drift { get; init; } = ReadOnlyDictionary<string, string>.Empty;
-}
-
-/// <param name="Identity">Digest, or image id for an image that came from no registry; null while no node has reported it.</param>
-/// <param name="IsLocal">It came from no registry.</param>
-/// <param name="UsedBy">Full names of the services that run it.</param>
-public sealed record ImageItem(string Reference, string? Identity, bool IsLocal, IReadOnlyList<string> UsedBy)
-{
-    /// <summary>Size on disk, including layers shared with other images; 0 if no node has it.</summary>
-    public long Bytes { get; init; }
-
-    /// <summary>Names of the nodes that have it.</summary>
-    public IReadOnlyList<string> Nodes { get; init; } = [];
-}
-
 /// <summary>What a registry says about a tag.</summary>
 /// <param name="Digest"><c>sha256:…</c>; null if it is unknown.</param>
 /// <param name="Problem">Why it is unknown, for people.</param>
 public sealed record ImageTagResolution(string? Digest, string? Problem);
-
-/// <summary>The networks of all nodes as they are at this moment.</summary>
-/// <param name="Findings">What does not agree, one sentence each.</param>
-/// <param name="Missing">Names of nodes that did not answer.</param>
-public sealed record ClusterNetworkStatus(IReadOnlyList<NodeNetworkStatus> Nodes, IReadOnlyList<NetworkInconsistency> Findings, IReadOnlyList<string> Missing);
-
-/// <param name="Service">Full name; null if it concerns the whole node.</param>
-public sealed record NetworkInconsistency(string Node, string? Service, string Text);

@@ -1,6 +1,4 @@
-using System.Text.Json.Serialization;
 using Gantry.Model.Ingress;
-using Gantry.Model.Json;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Certificates;
@@ -47,50 +45,4 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
 
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
         this with { SealedKey = ciphertext };
-}
-
-[JsonConverter(typeof(TolerantEnumConverter<IngressCertificateSource>))]
-public enum IngressCertificateSource
-{
-    Unrecognized = -1,
-
-    /// <summary>A user stored it, and renews it.</summary>
-    File,
-
-    /// <summary>From an ACME server.</summary>
-    Acme,
-
-    /// <summary>Signed by <see cref="Authority"/>.</summary>
-    Internal,
-
-    /// <summary>The cluster's CA for web servers. Not the one for nodes: whoever holds a key signed by it must not pass for a manager.</summary>
-    Authority,
-
-    /// <summary>The key of the account with an ACME server; it has no certificate.</summary>
-    AcmeAccount,
-}
-
-/// <summary>The names of certificates that the cluster makes itself, and which one a route shows.</summary>
-public static class GeneratedIngressCertificateNames
-{
-    public const string Authority = "internal-ca";
-
-    public static string OfAcme(string host) => $"auto:{host}";
-
-    public static string OfInternal(string host) => $"internal:{host}";
-
-    /// <param name="directory">The ACME server.</param>
-    public static string OfAccount(Uri directory) => $"account:{directory}";
-
-    /// <returns>
-    /// For each host of the route the certificates that it may show, the best one first. Until an ACME server has issued one,
-    /// the cluster's own is better than none.
-    /// </returns>
-    public static IEnumerable<(string Host, IReadOnlyList<string> Names)> For(IngressRoute route) => route.Tls switch
-    {
-        null => [],
-        IngressTlsKeywords.Auto => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[OfAcme(h), OfInternal(h)])),
-        IngressTlsKeywords.Internal => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[OfInternal(h)])),
-        var name => route.Hosts.DefaultIfEmpty("*").Select(h => (h, (IReadOnlyList<string>)[name])),
-    };
 }

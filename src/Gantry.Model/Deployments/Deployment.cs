@@ -56,53 +56,6 @@ public sealed record Deployment(
     public int? Replicas { get; init; }
 }
 
-[JsonConverter(typeof(TolerantEnumConverter<DeploymentTrigger>))]
-public enum DeploymentTrigger
-{
-    Unrecognized = -1,
-    Deploy,
-    Scale,
-    Update,
-    Restart,
-    Stop,
-    Start,
-    Remove,
-
-    /// <summary>An earlier version of the stack, or of one service, is deployed again.</summary>
-    Rollback,
-}
-
-[JsonConverter(typeof(TolerantEnumConverter<DeploymentState>))]
-public enum DeploymentState
-{
-    Unrecognized = -1,
-    Running,
-    Succeeded,
-    Failed,
-
-    /// <summary>A later deployment of the stack replaced this one before it finished.</summary>
-    Superseded,
-}
-
-/// <summary>The progress of one service within a deployment.</summary>
-/// <param name="Wanted">Tasks that must be in service (or complete) at the deployment's revision.</param>
-/// <param name="Done">How many of them are.</param>
-/// <param name="Blocked">What prevents progress, for people; null while it progresses.</param>
-public sealed record ServiceDeploymentProgress(string Service, DeploymentState State, int Wanted, int Done, string? Blocked = null)
-{
-    /// <summary>Tasks of earlier revisions that are still running.</summary>
-    public int Old { get; init; }
-
-    /// <summary>It runs by its schedule, and nothing at the deploy.</summary>
-    public bool IsScheduled { get; init; }
-
-    /// <summary>Tasks that failed since the deployment began.</summary>
-    public int Failures { get; init; }
-
-    /// <summary>It is paused, or a canary that must be promoted: it goes on only when a user asks for it.</summary>
-    public bool NeedsUser { get; init; }
-}
-
 /// <summary>A service that a failed deployment leaves at its new version, or leaves removed.</summary>
 public sealed record KeptChange(string Service)
 {
@@ -152,19 +105,4 @@ public enum TaskFailurePhase
     Start,
     HealthCheck,
     Run,
-}
-
-/// <summary>What a user asks of an update that is in progress.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<RolloutAction>))]
-public enum RolloutAction
-{
-    Unrecognized = -1,
-    Pause,
-    Resume,
-
-    /// <summary>Lets a canary release go on to its next step.</summary>
-    Promote,
-
-    /// <summary>Restores the version from before.</summary>
-    Abort,
 }

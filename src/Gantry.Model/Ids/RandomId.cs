@@ -1,8 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ids;
 
@@ -62,32 +60,4 @@ public readonly record struct RandomId(ulong High, ushort Low) : IComparable<Ran
 
     /// <summary>The first letters, as lists show them.</summary>
     public string Shown => ToString()[..ShownLength];
-}
-
-/// <summary>Common interface of all id types, so that one JSON converter handles them all.</summary>
-public interface IEntityId<TSelf> : IComparable<TSelf>
-    where TSelf : struct, IEntityId<TSelf>
-{
-    RandomId Value { get; }
-
-    static abstract TSelf From(RandomId value);
-}
-
-/// <summary>Serializes an id as its 16 letters, both as a value and as a property name.</summary>
-public sealed class EntityIdJsonConverter<TId> : JsonConverter<TId>
-    where TId : struct, IEntityId<TId>
-{
-    public override TId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => Parse(reader.GetString());
-
-    public override void Write(Utf8JsonWriter writer, TId value, JsonSerializerOptions options) =>
-        writer.WriteStringValue(value.Value.ToString());
-
-    public override TId ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        Parse(reader.GetString());
-
-    public override void WriteAsPropertyName(Utf8JsonWriter writer, TId value, JsonSerializerOptions options) =>
-        writer.WritePropertyName(value.Value.ToString());
-
-    private static TId Parse(string? text) =>
-        RandomId.TryParse(text, out var id) ? TId.From(id) : throw new JsonException($"'{text}' is not a valid ID.");
 }

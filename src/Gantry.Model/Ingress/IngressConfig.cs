@@ -70,14 +70,6 @@ public sealed record IngressBasicAuthSecret(string Secret, int Version)
     public string? Text { get; init; }
 }
 
-/// <param name="Token">The last part of the path that the ACME server asks for.</param>
-/// <param name="Answer">The key authorization (RFC 8555, 8.1).</param>
-public sealed record AcmeChallenge(string Token, string Answer)
-{
-    /// <summary>The host whose certificate must contain the answer (TLS-ALPN-01, RFC 8737). Null: the server asks over HTTP.</summary>
-    public string? TlsHost { get; init; }
-}
-
 /// <param name="Service">Full name of the service that publishes the port.</param>
 public sealed record IngressPortConflict(int Port, string Service);
 
@@ -98,8 +90,3 @@ public sealed record IngressStatus(string Config, string Program)
         return file.Exists ? $"{path} {file.Length} {file.LastWriteTimeUtc.Ticks}" : path;
     }
 }
-
-/// <summary>What one service has answered through one ingress since its process started.</summary>
-/// <param name="Service">Full name.</param>
-/// <param name="Failures">Answers with a status of 500 or more, of the tasks or of the ingress itself.</param>
-public sealed record ServiceIngressTraffic(string Service, long Requests, long Failures, double Seconds);

@@ -1,9 +1,4 @@
 using System.Collections.ObjectModel;
-using System.Net;
-using System.Net.Sockets;
-using System.Text.Json.Serialization;
-using System.Text.RegularExpressions;
-using Gantry.Model.Json;
 
 namespace Gantry.Model.Ingress;
 
@@ -106,18 +101,6 @@ public sealed record IngressRoute(int Port)
     public bool RestrictsAccess() => BasicAuth is not null || ForwardAuth is not null || Allow.Count + Deny.Count > 0;
 }
 
-/// <summary>Words for <see cref="IngressRoute.Tls"/> that are not names of certificates.</summary>
-public static class IngressTlsKeywords
-{
-    /// <summary>By ACME, such as Let's Encrypt.</summary>
-    public const string Auto = "auto";
-
-    /// <summary>By the cluster itself: browsers must be told to trust it.</summary>
-    public const string Internal = "internal";
-
-    public const string Off = "off";
-}
-
 /// <param name="Pattern">A regular expression, for the path.</param>
 /// <param name="With">May use groups of the pattern: <c>/$1</c>.</param>
 public sealed record PathRewriteRule(string Pattern, string With);
@@ -127,60 +110,4 @@ public sealed record PathRewriteRule(string Pattern, string With);
 public sealed record IngressHealthCheck(string Path, TimeSpan Interval)
 {
     public static readonly IngressHealthCheck Default = new("/", TimeSpan.FromSeconds(10));
-}
-
-/// <summary>For each client address.</summary>
-public sealed record RateLimit(int Requests, TimeSpan Per);
-
-/// <summary>Which ready task gets the next request.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<LoadBalancingPolicy>))]
-public enum LoadBalancingPolicy
-{
-    Unrecognized = -1,
-
-    /// <summary>One after the other.</summary>
-    RoundRobin,
-
-    /// <summary>The one with the fewest open requests.</summary>
-    LeastRequests,
-
-    Random,
-
-    /// <summary>Of two random ones that with fewer open requests.</summary>
-    PowerOfTwo,
-
-    /// <summary>Always the same one for a client address, as long as the tasks stay the same.</summary>
-    Hash,
-}
-
-/// <summary>The host names of routes. Upper case and a dot at the end make no difference, as in DNS.</summary>
-public static partial class IngressHostNameNormalizer
-{
-    private const int LongestName = 253;
-
-    public static string Normalize(string host)
-    {
-        var name = host.EndsWith('.') ? host[..^1] : host;
-        return name.AsSpan().ContainsAnyInRange('A', 'Z') ? name.ToLowerInvariant() : name;
-    }
-
-    public static bool IsWildcard(string host) => host.StartsWith("*.", StringComparison.Ordinal);
-
-    /// <param name="host">Normalized. A name, an IPv4 address, or <c>*.</c> before a name.</param>
-    public static bool IsValid(string host) => host.Length <= LongestName && Pattern().IsMatch(host);
-
-    [GeneratedRegex(@"\A(\*\.)?[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?(\.[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?)*\z")]
-    private static partial Regex Pattern();
-}
-
-/// <summary>Addresses of clients or proxies, as people write them: one, or a range.</summary>
-public static class IpRangeNormalizer
-{
-    /// <returns>The range as CIDR; null if the text is neither.</returns>
-    public static string? Normalize(string text)
-    {
-        if (IPAddress.TryParse(text, out var address))
-            return $"{address}/{(address.AddressFamily == AddressFamily.InterNetwork ? 32 : 128)}";
-        return IPNetwork.TryParse(text, out var range) ? $"{range}" : null;
-    }
 }

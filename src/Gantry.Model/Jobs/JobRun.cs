@@ -1,6 +1,4 @@
-using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
-using Gantry.Model.Json;
 
 namespace Gantry.Model.Jobs;
 
@@ -47,35 +45,4 @@ public sealed record JobRun(
 
     /// <summary><c>stack_service run 3</c></summary>
     public string Name => $"{Stack}_{Service} run {Number}";
-}
-
-/// <summary>What started a run.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<JobTrigger>))]
-public enum JobTrigger
-{
-    Unrecognized = -1,
-    Deploy,
-    Cron,
-    Manual,
-
-    /// <summary>A rollback restored the job. Such a run is skipped, and counts as done.</summary>
-    Rollback,
-}
-
-[JsonConverter(typeof(TolerantEnumConverter<JobRunState>))]
-public enum JobRunState
-{
-    Unrecognized = -1,
-
-    /// <summary>Waits for an earlier run, or for a service that it depends on.</summary>
-    Queued,
-    Running,
-    Succeeded,
-
-    /// <summary>A task failed more often than allowed, or the deadline has passed.</summary>
-    Failed,
-    Cancelled,
-
-    /// <summary>It was due, but never started.</summary>
-    Skipped,
 }

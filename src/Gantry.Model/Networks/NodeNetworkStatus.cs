@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Gantry.Model.Networks;
 
 /// <summary>What the network of a node looks like to its worker, read from the kernel and the engine at this moment.</summary>
@@ -52,18 +50,3 @@ public sealed record DnsAddressRecord(string Name, string Address);
 
 /// <param name="Task">For example <c>shop_web.1</c>.</param>
 public sealed record ContainerAddress(string Task, string Network, string Address);
-
-/// <summary>A port on which the containers of a service are known to listen.</summary>
-/// <param name="Port">In the container.</param>
-/// <param name="Protocol"><c>tcp</c>, <c>udp</c> or <c>sctp</c>.</param>
-/// <param name="Name">As in the compose file; null if it gives none.</param>
-public sealed record ContainerPort(int Port, string Protocol, string? Name = null)
-{
-    /// <summary>Reads <c>PORT[-PORT][/PROTOCOL]</c>, as in <c>expose</c>.</summary>
-    /// <returns>Null for a range: it says where a container may listen, not where it does.</returns>
-    public static ContainerPort? Exposed(string text)
-    {
-        var parts = text.Split('/');
-        return int.TryParse(parts[0], CultureInfo.InvariantCulture, out var port) ? new ContainerPort(port, parts.Length > 1 ? parts[1] : "tcp") : null;
-    }
-}

@@ -1,7 +1,5 @@
 using System.Collections.ObjectModel;
-using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
-using Gantry.Model.Json;
 using Gantry.Model.Networks;
 using Gantry.Model.Volumes;
 
@@ -108,65 +106,7 @@ public sealed record Node(
     public bool TakesTasks => IsSteady && Availability == NodeAvailability.Active;
 }
 
-[JsonConverter(typeof(TolerantEnumConverter<NodeAvailability>))]
-public enum NodeAvailability
-{
-    Unrecognized = -1,
-    Active,
-
-    /// <summary>Keeps its tasks, but gets no new ones.</summary>
-    Pause,
-
-    /// <summary>Gets no new tasks, and its tasks are moved to other nodes.</summary>
-    Drain,
-}
-
-[JsonConverter(typeof(TolerantEnumConverter<NodeState>))]
-public enum NodeState
-{
-    Unrecognized = -1,
-
-    /// <summary>Registered, but has not connected yet.</summary>
-    Unknown,
-    Ready,
-
-    /// <summary>Its worker is connected, but its engine does not respond.</summary>
-    EngineDown,
-    /// <summary>Without heartbeats for so long that its tasks are replaced elsewhere.</summary>
-    Down,
-
-    /// <summary>Missed its last heartbeats, or its worker was stopped. Its tasks stay, and get new traffic only if no other replica can take it.</summary>
-    Suspected,
-
-    /// <summary>Its worker supports no protocol version that this manager knows. Its tasks keep running.</summary>
-    Incompatible,
-}
-
 /// <summary>What others need to exchange WireGuard packets with a node. The private key never leaves it.</summary>
 /// <param name="PublicKey">Base64.</param>
 /// <param name="Port">UDP.</param>
 public sealed record WireGuardIdentity(string PublicKey, int Port);
-
-/// <summary>The role that a join token gives to a machine.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<NodeRole>))]
-public enum NodeRole
-{
-    Unrecognized = -1,
-    Worker,
-    Manager,
-}
-
-/// <summary>
-/// A published port that a node does not route because a local process already listens on it: a route would take over
-/// that process's traffic.
-/// </summary>
-/// <param name="Port">The port as it would be published.</param>
-/// <param name="Holder">Part of a sentence, for example <c>process nginx (pid 812) on 0.0.0.0:80</c>.</param>
-public sealed record ConflictingPort(string Stack, string Service, int Port, string Protocol, string Holder);
-
-/// <summary>
-/// A subnet allocated to a network that the node cannot use, because another network or an interface of the machine
-/// overlaps it.
-/// </summary>
-/// <param name="Subnet">CIDR. Only this subnet of the network is replaced.</param>
-public sealed record SubnetConflict(string Network, string Subnet);

@@ -1,6 +1,3 @@
-using System.Text.Json.Serialization;
-using Gantry.Model.Json;
-
 namespace Gantry.Model.Services;
 
 /// <summary>Another service of the stack that must reach a condition before this one starts.</summary>
@@ -12,15 +9,6 @@ public sealed record Dependency(
 {
     /// <summary>Restart this service whenever the other one's containers are replaced.</summary>
     public bool Restart { get; init; }
-}
-
-[JsonConverter(typeof(TolerantEnumConverter<DependencyCondition>))]
-public enum DependencyCondition
-{
-    Unrecognized = -1,
-    Started,
-    Healthy,
-    CompletedSuccessfully,
 }
 
 /// <summary>An alias that one service uses for another, on the networks that both are connected to.</summary>

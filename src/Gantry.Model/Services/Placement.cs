@@ -1,6 +1,3 @@
-using System.Text.Json.Serialization;
-using Gantry.Model.Json;
-
 namespace Gantry.Model.Services;
 
 /// <summary>Where tasks may run, and which nodes they prefer.</summary>
@@ -37,54 +34,3 @@ public sealed record NodePreference(string Constraint, int Weight);
 /// <param name="Service">Name as written in the file.</param>
 /// <param name="Weight">1 to 100, as for <see cref="NodePreference"/>; null makes it a requirement.</param>
 public sealed record ServiceAffinity(string Service, int? Weight = null);
-
-/// <summary>What happens to a service's tasks on a node that is lost (<c>x-gantry.node_loss</c>).</summary>
-/// <param name="ReplaceAfter">How long after its node is marked as down a task is replaced elsewhere.</param>
-/// <param name="Keeps">Never replaced: the task waits for its node to come back.</param>
-/// <param name="StopAfter">
-/// A worker without contact to a manager stops the task after this time, and after two missed heartbeats at the
-/// earliest. Null: the task keeps running.
-/// </param>
-public sealed record NodeLossPolicy(TimeSpan ReplaceAfter = default, bool Keeps = false, TimeSpan? StopAfter = null)
-{
-    public static readonly NodeLossPolicy Default = new();
-}
-
-/// <summary>Resources reserved, or a limit on them. Zero means no reservation, or no limit.</summary>
-/// <param name="CpuNanos">Billionths of a core.</param>
-public sealed record ComputeResources(long CpuNanos = 0, long MemoryBytes = 0, long Pids = 0)
-{
-    public static readonly ComputeResources None = new();
-}
-
-/// <summary>An amount of a generic resource, which nodes count by name.</summary>
-public sealed record GenericResource(string Kind, long Value);
-
-/// <summary>How the scheduler ranks nodes that fit.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<SchedulingStrategy>))]
-public enum SchedulingStrategy
-{
-    Unrecognized = -1,
-
-    /// <summary>Fewest tasks of the service, then most free resources.</summary>
-    Spread,
-
-    /// <summary>The fullest node that still fits.</summary>
-    Binpack,
-    RoundRobin,
-
-    /// <summary>Lowest marginal cost after placement (Enhanced Parallel Virtual Machine).</summary>
-    Epvm,
-}
-
-/// <summary>The names of strategies in files and on the command line.</summary>
-public static class SchedulingStrategyNames
-{
-    public static IReadOnlyDictionary<string, SchedulingStrategy> All { get; } = new Dictionary<string, SchedulingStrategy>
-    {
-        ["spread"] = SchedulingStrategy.Spread,
-        ["binpack"] = SchedulingStrategy.Binpack,
-        ["roundrobin"] = SchedulingStrategy.RoundRobin,
-        ["epvm"] = SchedulingStrategy.Epvm,
-    };
-}

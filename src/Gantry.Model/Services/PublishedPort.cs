@@ -1,6 +1,3 @@
-using System.Text.Json.Serialization;
-using Gantry.Model.Json;
-
 namespace Gantry.Model.Services;
 
 /// <summary>A port of the container that is reachable from outside its networks.</summary>
@@ -31,35 +28,10 @@ public sealed record PublishedPort(
         $"{(HostIp is null ? "" : HostIp + ":")}{(Published == 0 && ChosenFrom is not null ? $"{ChosenFrom}" : $"{Published}")}->{Target}/{Protocol}";
 }
 
-[JsonConverter(typeof(TolerantEnumConverter<PublishMode>))]
-public enum PublishMode
-{
-    Unrecognized = -1,
-
-    /// <summary>Published for the service: any ready task may receive the traffic, through the worker's packet filter.</summary>
-    Ingress,
-
-    /// <summary>Published for a single task: an engine port binding.</summary>
-    Host,
-}
-
 /// <summary>A range of ports from which one is chosen.</summary>
 /// <param name="First">From 1.</param>
 /// <param name="Last">At least <paramref name="First"/>, to 65535.</param>
 public sealed record PublishedPortRange(int First, int Last)
 {
     public override string ToString() => $"{First}-{Last}";
-}
-
-/// <summary>What a service's name resolves to in DNS (compose: <c>deploy.endpoint_mode</c>).</summary>
-[JsonConverter(typeof(TolerantEnumConverter<EndpointMode>))]
-public enum EndpointMode
-{
-    Unrecognized = -1,
-
-    /// <summary>A single address, which stays the same while replicas come and go.</summary>
-    Vip,
-
-    /// <summary>The addresses of the replicas, round robin.</summary>
-    Dnsrr,
 }

@@ -1,6 +1,3 @@
-using System.Text.Json.Serialization;
-using Gantry.Model.Json;
-
 namespace Gantry.Model.Services;
 
 /// <summary>How a slot is refilled after its task ended.</summary>
@@ -41,14 +38,4 @@ public sealed record RestartPolicy(
         var seconds = growing + (Math.Max(0, count - GrowingBackOffs) * DelayBefore(GrowingBackOffs + 1).TotalSeconds);
         return seconds < TimeSpan.MaxValue.TotalSeconds ? TimeSpan.FromSeconds(seconds) : TimeSpan.MaxValue;
     }
-}
-
-/// <summary>When a slot whose task ended is refilled.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<RestartCondition>))]
-public enum RestartCondition
-{
-    Unrecognized = -1,
-    Any,
-    OnFailure,
-    None,
 }

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Services;
 
@@ -186,60 +185,4 @@ public sealed partial class SecretOrConfigTemplate
 
     [GeneratedRegex(@"\A(?:(?<function>env|secret|config)\s+)?(?:""(?<name>[^""\\\n]*)""|`(?<name>[^`]*)`)\z")]
     private static partial Regex Call();
-}
-
-/// <param name="Name">What it refers to, by <paramref name="Kind"/>.</param>
-/// <param name="Written">As in the value, with its braces.</param>
-/// <param name="Line">1-based.</param>
-public sealed record TemplatePlaceholder(TemplatePlaceholderKind Kind, string Name, string Written, int Line)
-{
-    /// <summary>Of <c>if</c> and <c>else if</c>; null for all others.</summary>
-    public TemplateCondition? Condition { get; init; }
-
-    /// <returns>The secret or config that it refers to; null when the container has none at this target, or it refers to something else.</returns>
-    public (SecretKind Kind, SecretOrConfigMount Grant)? GrantIn(ContainerSpec container)
-    {
-        if (Kind is not (TemplatePlaceholderKind.Secret or TemplatePlaceholderKind.Config))
-            return null;
-        var (kind, grants, folder) = Kind == TemplatePlaceholderKind.Secret ? (SecretKind.Secret, container.Secrets, SecretOrConfigMount.SecretFolder) : (SecretKind.Config, container.Configs, "/");
-        var target = Name.StartsWith('/') ? Name : folder + Name;
-        return grants.FirstOrDefault(g => g.Target == target) is { } grant ? (kind, grant) : null;
-    }
-}
-
-public enum TemplatePlaceholderKind
-{
-    /// <summary>Anything else that Go's templates have.</summary>
-    Unsupported,
-
-    /// <summary>Braces that are never closed.</summary>
-    Unclosed,
-
-    /// <summary>A field of the task, service or node: see <see cref="SwarmPlaceholderExpander.Fields"/>.</summary>
-    Field,
-
-    /// <summary>A label of the service.</summary>
-    Label,
-
-    /// <summary>All labels of the service.</summary>
-    Labels,
-
-    /// <summary><c>env "NAME"</c>: a variable of the container; empty when it has none.</summary>
-    Variable,
-
-    /// <summary><c>secret "TARGET"</c>: the value of another secret of the container, by its target. It is not expanded.</summary>
-    Secret,
-
-    /// <summary><c>config "TARGET"</c>: like <see cref="Secret"/>.</summary>
-    Config,
-
-    /// <summary>Text in quotes, for example to write braces; or a comment, which is empty.</summary>
-    Text,
-
-    If,
-
-    /// <summary><c>else</c>, or <c>else if</c> with a condition.</summary>
-    Else,
-
-    End,
 }

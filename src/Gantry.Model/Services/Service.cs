@@ -173,33 +173,6 @@ public sealed record Service(
     };
 }
 
-/// <summary>
-/// One version of the spec that a service's containers are created from. Kept while a live task uses it; 10 more are
-/// kept as history.
-/// </summary>
-/// <param name="Hash">SHA-256 of the canonical spec; a revision with the same hash never replaces a container.</param>
-public sealed record ServiceRevision(ServiceId ServiceId, int Number, string Hash, ContainerSpec Container, DateTimeOffset CreatedAt)
-{
-    /// <summary>With which the containers were last deployed: what a rollback returns to. Null: by an earlier release.</summary>
-    public ServiceSpec? FileSpec { get; init; }
-
-    /// <summary>The image that the first worker found for the tag: a digest or image id. Later pulls use it.</summary>
-    public string? PinnedImage { get; init; }
-
-    /// <summary>
-    /// The exact image that the tag stands for: the one built by the client or resolved by the deploy, or else the one
-    /// found by the first worker; null while unknown.
-    /// </summary>
-    public string? ImageIdentity => Container.BuiltImage is { } built ? built
-        : Container.ImageDigest is { } digest ? ImageReferenceParser.WithDigest(Container.Image, digest) : PinnedImage;
-
-    /// <summary>See <see cref="Tasks.ObservedTaskStatus.ImageContent"/>; null while unknown.</summary>
-    public string? ImageContent { get; init; }
-
-    /// <summary>True when <see cref="PinnedImage"/> is the id of an image that does not come from a registry.</summary>
-    public bool IsLocalImage { get; init; }
-}
-
 /// <summary>The service has returned to the revision from before, because an update failed or a user asked for it.</summary>
 /// <param name="ToRevision">The restored revision.</param>
 /// <param name="Reason">Why the update failed, for people.</param>

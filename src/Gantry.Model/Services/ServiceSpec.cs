@@ -1,7 +1,5 @@
 using System.Collections.ObjectModel;
-using System.Text.Json.Serialization;
 using Gantry.Model.Ingress;
-using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
@@ -9,6 +7,9 @@ namespace Gantry.Model.Services;
 /// <param name="Replicas">0 and up; for a replicated service only.</param>
 public sealed record ServiceSpec(string Name, ContainerSpec Container, ServiceMode Mode = ServiceMode.Replicated, int Replicas = 1)
 {
+    /// <summary>The limit keeps a single commit, and a single response, at a reasonable size.</summary>
+    public const int MaxReplicas = 10_000;
+
     public RestartPolicy Restart { get; init => field = value ?? RestartPolicy.Default; } = RestartPolicy.Default;
 
     /// <summary>Null: <see cref="EndpointMode.Vip"/>.</summary>
@@ -70,34 +71,4 @@ public sealed record ServiceSpec(string Name, ContainerSpec Container, ServiceMo
 
     /// <summary>The service's own labels (compose: <c>deploy.labels</c>).</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
-}
-
-[JsonConverter(typeof(TolerantEnumConverter<ServiceMode>))]
-public enum ServiceMode
-{
-    Unrecognized = -1,
-
-    /// <summary>A fixed number of replicas, each with a slot.</summary>
-    Replicated,
-
-    /// <summary>One task on every node that fits.</summary>
-    Global,
-
-    /// <summary>A fixed number of tasks that each run to completion once.</summary>
-    ReplicatedJob,
-
-    /// <summary>One task on every node that fits, which runs to completion once.</summary>
-    GlobalJob,
-}
-
-public static class ServiceModeExtensions
-{
-    extension(ServiceMode mode)
-    {
-        /// <summary>Its tasks run to completion, see <see cref="Jobs.JobRun"/>.</summary>
-        public bool IsJob => mode is ServiceMode.ReplicatedJob or ServiceMode.GlobalJob;
-
-        /// <summary>One task on every node that fits.</summary>
-        public bool IsGlobal => mode is ServiceMode.Global or ServiceMode.GlobalJob;
-    }
 }

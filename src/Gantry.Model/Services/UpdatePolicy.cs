@@ -1,6 +1,3 @@
-using System.Text.Json.Serialization;
-using Gantry.Model.Json;
-
 namespace Gantry.Model.Services;
 
 /// <summary>
@@ -26,32 +23,4 @@ public sealed record UpdatePolicy(
 {
     /// <summary>What applies to a service whose file says nothing.</summary>
     public static readonly UpdatePolicy Default = new();
-}
-
-[JsonConverter(typeof(TolerantEnumConverter<UpdateOrder>))]
-public enum UpdateOrder
-{
-    Unrecognized = -1,
-
-    /// <summary>The old task of a slot is stopped before the new one starts.</summary>
-    StopFirst,
-
-    /// <summary>The old task is stopped once the new one is in service.</summary>
-    StartFirst,
-}
-
-/// <summary>What happens when more tasks of an update fail than allowed.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<UpdateFailureAction>))]
-public enum UpdateFailureAction
-{
-    Unrecognized = -1,
-
-    /// <summary>The update stops where it is.</summary>
-    Pause,
-
-    /// <summary>The update continues.</summary>
-    Continue,
-
-    /// <summary>The previous revision is restored.</summary>
-    Rollback,
 }

@@ -1,6 +1,4 @@
 using System.Collections.ObjectModel;
-using System.Text;
-using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Stacks;
 
@@ -40,44 +38,4 @@ public sealed record Bundle(
 
     /// <summary>The client's credentials for the registries of the images.</summary>
     public IReadOnlyList<RegistryLogin> RegistryLogins { get; init => field = value ?? []; } = [];
-}
-
-/// <param name="Path">As shown in messages; never opened by the server.</param>
-public sealed record BundleFile(string Path, string Content)
-{
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
-    /// <summary>The content is binary, and encoded as base64.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsBase64 { get; init; }
-
-    public static BundleFile Of(string path, byte[] bytes)
-    {
-        try
-        {
-            return new BundleFile(path, Strict.GetString(bytes));
-        }
-        catch (DecoderFallbackException)
-        {
-            return new BundleFile(path, Convert.ToBase64String(bytes)) { IsBase64 = true };
-        }
-    }
-
-    public byte[] Bytes() => IsBase64 ? Convert.FromBase64String(Content) : Strict.GetBytes(Content);
-}
-
-/// <param name="Host">Registry host with port, for example <c>ghcr.io</c>; the engine's default registry is <c>docker.io</c>.</param>
-/// <param name="IdentityToken">Returned by some credential helpers instead of a password.</param>
-public sealed record RegistryLogin(string Host, string Username, string Password, string? IdentityToken = null)
-{
-    public override string ToString() => $"{Username} at {Host}";
-}
-
-/// <summary>Recognizes compose file paths that are not local files but would be fetched over the network by compose and docker.</summary>
-public static class RemoteComposePathDetector
-{
-    public static bool Is(string path) =>
-        path.Contains("://", StringComparison.Ordinal)
-        || path.StartsWith("git@", StringComparison.Ordinal)
-        || path.StartsWith("github.com/", StringComparison.Ordinal);
 }

@@ -1,9 +1,5 @@
 using System.Collections.ObjectModel;
-using Gantry.Model.Configs;
-using Gantry.Model.Networks;
-using Gantry.Model.Secrets;
 using Gantry.Model.Services;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Model.Stacks;
 
@@ -56,65 +52,4 @@ public sealed record Stack(
 
     /// <summary>Together with <see cref="IsRemoved"/>: its volumes are removed too.</summary>
     public bool RemovesVolumes { get; init; }
-}
-
-/// <summary>
-/// The content of one deploy: the bundle and everything that was read from it. This is all that a deploy commits;
-/// services, networks and tasks are derived from it.
-/// </summary>
-/// <param name="Bundle">The <see cref="Bundle"/> as JSON, compressed and encrypted: variables may hold secrets.</param>
-/// <param name="Prune">False keeps services that the file no longer names.</param>
-public sealed record StackRevision(
-    string Stack,
-    int Number,
-    byte[] Bundle,
-    IReadOnlyList<ServiceSpec> Services,
-    IReadOnlyList<NetworkSpec> Networks,
-    IReadOnlyList<VolumeSpec> Volumes,
-    DateTimeOffset CreatedAt,
-    string CreatedBy,
-    bool Prune = true)
-    : IEncryptedObject
-{
-    /// <summary>The revision that <c>stack rollback</c> has copied into this one. Null: it was deployed from files.</summary>
-    public int? RollbackTo { get; init; }
-
-    /// <summary>For a rollback: its <c>pre_deploy</c> commands and other one-time jobs run again.</summary>
-    public bool RunsJobs { get; init; }
-
-    byte[] IEncryptedObject.Ciphertext => Bundle;
-
-    string IEncryptedObject.Description => $"the files of revision {Number} of stack {Stack}";
-
-    bool IEncryptedObject.IsNeededByTasks => false;
-
-    IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
-        this with { Bundle = ciphertext };
-}
-
-/// <summary>
-/// The parsed content of compose files, with every name resolved. Created by Gantry.Compose, stored in
-/// <see cref="StackRevision"/>.
-/// </summary>
-public sealed record StackSpec(
-    string Name,
-    IReadOnlyList<ServiceSpec> Services,
-    IReadOnlyList<NetworkSpec> Networks,
-    IReadOnlyList<VolumeSpec> Volumes)
-{
-    public IReadOnlyList<SecretSpec> Secrets { get; init => field = value ?? []; } = [];
-
-    public IReadOnlyList<ConfigSpec> Configs { get; init => field = value ?? []; } = [];
-}
-
-/// <summary>Something that exists only once in the cluster and is held by one object.</summary>
-/// <param name="Name">As shown in messages, for example <c>port 80/tcp</c> or <c>network shop_default</c>.</param>
-/// <param name="Address">The only address that a port is published on. Null means every address.</param>
-/// <param name="IsPerNode">Others may hold it too, each on a different node: a port of mode host.</param>
-public sealed record ExclusiveResourceClaim(string Name, string? Address = null, bool IsPerNode = false)
-{
-    public bool ConflictsWith(ExclusiveResourceClaim other) =>
-        Name == other.Name && !(IsPerNode && other.IsPerNode) && (Address is null || other.Address is null || Address == other.Address);
-
-    public override string ToString() => Address is null ? Name : $"{Name} on {Address}";
 }

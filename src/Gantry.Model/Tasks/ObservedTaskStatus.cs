@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Gantry.Model.Json;
 
 namespace Gantry.Model.Tasks;
 
@@ -69,77 +68,4 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
         this with { At = default, Addresses = [], EngineWarnings = [] } == other with { At = default, Addresses = [], EngineWarnings = [] }
         && Addresses.SequenceEqual(other.Addresses)
         && EngineWarnings.SequenceEqual(other.EngineWarnings);
-}
-
-/// <summary>An address of a task on one network.</summary>
-/// <param name="Network">The network's full name, for example <c>shop_default</c>.</param>
-/// <param name="Address">Without prefix length. A task lists its IPv4 addresses before its IPv6 ones.</param>
-public sealed record TaskAddress(string Network, string Address);
-
-/// <summary>The result of the health check: a separate field, not a state.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<TaskHealth>))]
-public enum TaskHealth
-{
-    Unrecognized = -1,
-
-    /// <summary>No check is configured; a running task counts as in service.</summary>
-    None,
-    Starting,
-    Healthy,
-    Unhealthy,
-}
-
-/// <summary>The standard wording for why a task is in its state. Pure.</summary>
-public static class TaskStatusMessages
-{
-    /// <summary>The message of a new task until the scheduler has handled it, and while it waits for its back-off.</summary>
-    public const string NoNodeYet = "Waiting for a node.";
-
-    private const int LongestOutput = 200;
-
-    extension(ObservedTaskStatus observed)
-    {
-        /// <summary>
-        /// Whether the health check is the cause of its problem: it is running and fails the check, or was stopped for
-        /// that. A task that ended by itself has a more direct reason.
-        /// </summary>
-        public bool FailedItsCheck => observed is { Health: TaskHealth.Unhealthy, State: TaskState.Running or TaskState.Shutdown };
-
-        /// <summary>
-        /// When it entered its state. <see cref="ObservedTaskStatus.At"/> is only the time of the last report, and a
-        /// restarted worker reports every task again.
-        /// </summary>
-        public DateTimeOffset StateSince =>
-            (observed.State == TaskState.Running ? observed.StartedAt : observed.FinishedAt) ?? observed.At;
-
-        /// <summary>One or two sentences. For a task that was stopped as unhealthy, the failed check is named before the stop.</summary>
-        public string Reason
-        {
-            get
-            {
-                if (!observed.FailedItsCheck)
-                    return observed.Message;
-                var failed = $"The health check failed{(observed.HealthWords is { } words ? $": {words}" : " without output")}.";
-                return observed.State.IsTerminal() ? $"{failed} {observed.Message}".TrimEnd() : failed;
-            }
-        }
-
-        /// <summary>
-        /// The end of the health check's last output, on one line, because causes are usually at the end. Null when
-        /// there was no output.
-        /// </summary>
-        public string? HealthWords
-        {
-            get
-            {
-                var words = string.Join(' ', (observed.HealthOutput ?? "").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-                if (words.Length == 0)
-                    return null;
-                var from = Math.Max(0, words.Length - LongestOutput);
-                if (from > 0 && char.IsLowSurrogate(words[from]))
-                    from++;
-                return (from > 0 ? "…" : "") + words[from..].TrimEnd('.');
-            }
-        }
-    }
 }

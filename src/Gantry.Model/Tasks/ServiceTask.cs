@@ -1,6 +1,4 @@
-using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
-using Gantry.Model.Json;
 using Gantry.Model.Services;
 
 namespace Gantry.Model.Tasks;
@@ -133,48 +131,3 @@ public sealed record ServiceTask(
 /// <summary>Marks a running task that is to move to a better node: its replacement is prepared there, then the task stops.</summary>
 /// <param name="Since">On the manager's clock.</param>
 public sealed record TaskMove(NodeId To, DateTimeOffset Since);
-
-/// <summary>The state that the manager wants a task to reach. Like observed states, it only moves forward.</summary>
-[JsonConverter(typeof(TolerantEnumConverter<DesiredTaskState>))]
-public enum DesiredTaskState
-{
-    Unrecognized = -1,
-    Ready,
-    Running,
-    Shutdown,
-
-    /// <summary>Stopped, and its container removed.</summary>
-    Remove,
-}
-
-/// <summary>When a new task has proved that it works.</summary>
-public static class TaskStabilityCheck
-{
-    /// <summary>
-    /// Without a health check a successful start proves little: a process without its database often ends a moment
-    /// later. A task must run this long before a deployment counts it and an update goes on to the next slot.
-    /// </summary>
-    public static readonly TimeSpan StableFor = TimeSpan.FromSeconds(2);
-
-    /// <summary>A node has usually applied the rules of a published port within 100 ms.</summary>
-    public static readonly TimeSpan PublishedWithin = TimeSpan.FromSeconds(5);
-
-    extension(ServiceTask task)
-    {
-        /// <summary>It was in service, and did not fail a moment later.</summary>
-        public bool HasWorked => task.InServiceSince is { } since && !(task.HasFailed && task.EndedAt - since < StableFor);
-
-        /// <summary>It failed by itself or by its health check, and not because its node was lost.</summary>
-        public bool HasFailed => !task.IsLost && (task.State is TaskState.Failed or TaskState.Rejected || task.Observed.Health == TaskHealth.Unhealthy);
-
-        /// <returns>Null while the task is not in service.</returns>
-        public DateTimeOffset? StableAt(TimeSpan after) => task switch
-        {
-            { IsInService: false } => null,
-
-            // A shallow check that is run right after the start also passes for a process that is about to crash.
-            { Observed: { Health: not TaskHealth.Healthy } or { IsHealthProvisional: true }, InServiceSince: { } since } => since + after,
-            _ => DateTimeOffset.MinValue,
-        };
-    }
-}

@@ -1,6 +1,3 @@
-using System.Text.Json.Serialization;
-using Gantry.Model.Json;
-
 namespace Gantry.Model.Volumes;
 
 /// <summary>What a node knows about its copy of a local volume. The node stores it with the volume, and reports it.</summary>
@@ -18,28 +15,4 @@ public sealed record VolumeCopy(string Name, long Generation, VolumeCopyState St
 
     /// <summary>For an <see cref="Services.AnonymousVolume"/>: its path in the container. Otherwise null.</summary>
     public string? Path { get; init; }
-}
-
-[JsonConverter(typeof(TolerantEnumConverter<VolumeCopyState>))]
-public enum VolumeCopyState
-{
-    Unrecognized = -1,
-
-    /// <summary>The node knows of no newer data.</summary>
-    Current,
-
-    /// <summary>The current data is on another node.</summary>
-    Stale,
-
-    /// <summary>A restore has begun to replace its content, and has not finished.</summary>
-    Incomplete,
-
-    /// <summary>Only in reports: the node is the home of this generation, but has no such volume.</summary>
-    Missing,
-
-    /// <summary>Only in reports: the node is the home of this generation, but its volume is another copy.</summary>
-    Replaced,
-
-    /// <summary>Only in reports: the volume is not local, for example an NFS share, so it has no home.</summary>
-    Shared,
 }

@@ -1,6 +1,4 @@
-using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
-using Gantry.Model.Json;
 
 namespace Gantry.Model.Volumes;
 
@@ -24,26 +22,4 @@ public sealed record VolumeMove(string Id, NodeId From, NodeId To, VolumeMovePha
 
     /// <summary>No task may use the copy on <see cref="From"/>.</summary>
     public bool StopsTasks => Phase is VolumeMovePhase.Stopping or VolumeMovePhase.Finishing;
-}
-
-[JsonConverter(typeof(TolerantEnumConverter<VolumeMovePhase>))]
-public enum VolumeMovePhase
-{
-    Unrecognized = -1,
-    Queued,
-
-    /// <summary>The data is copied while the services run.</summary>
-    Copying,
-
-    /// <summary>The tasks that use the volume are stopping.</summary>
-    Stopping,
-
-    /// <summary>The blocks that changed are copied, and the copy is verified.</summary>
-    Finishing,
-
-    /// <summary>The target is the home.</summary>
-    Succeeded,
-
-    /// <summary>The home has not changed.</summary>
-    Failed,
 }

@@ -1,6 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.Networks;
 
@@ -82,91 +79,5 @@ public sealed record AssignedNetwork(
                 Services = [.. services.Except(known)],
                 GoneServices = [.. known.ExceptBy(services.Select(s => s.FullName), s => s.FullName).Select(s => s.FullName)],
             };
-    }
-}
-
-/// <summary>
-/// Serializes each list of services once and reuses the bytes whenever the same object is written again, because a
-/// thousand nodes are sent the same names. Objects written this way must never change.
-/// </summary>
-public sealed class CachedServiceListConverter : JsonConverter<IReadOnlyList<ServiceNetworkEndpoints>>
-{
-    private static readonly ConditionalWeakTable<ServiceNetworkEndpoints, byte[]> Written = [];
-
-    public override IReadOnlyList<ServiceNetworkEndpoints>? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        JsonSerializer.Deserialize(ref reader, JsonWithoutDefaults.Of<IReadOnlyList<ServiceNetworkEndpoints>>());
-
-    public override void Write(Utf8JsonWriter writer, IReadOnlyList<ServiceNetworkEndpoints> value, JsonSerializerOptions options)
-    {
-        writer.WriteStartArray();
-        foreach (var service in value)
-            writer.WriteRawValue(Written.GetValue(service, JsonWithoutDefaults.WriteBytes), skipInputValidation: true);
-        writer.WriteEndArray();
-    }
-}
-
-/// <summary>A service as seen on one network. Without replicas, the name exists but has no addresses.</summary>
-/// <param name="Aliases">Further names of the service on this network.</param>
-public sealed record ServiceNetworkEndpoints(
-    string Stack,
-    string Service,
-    IReadOnlyList<string> Aliases,
-    [property: JsonConverter(typeof(ReplicaAddressesConverter))] IReadOnlyList<ReplicaAddress> Replicas)
-{
-    /// <summary>The address that stands for all replicas. Null: the name resolves to theirs.</summary>
-    public string? VirtualAddress { get; init; }
-
-    /// <summary>The same replicas by their IPv6 addresses. Null: they have none.</summary>
-    [JsonConverter(typeof(ReplicaAddressesConverter))]
-    public IReadOnlyList<ReplicaAddress>? Ipv6Replicas { get; init; }
-
-    /// <summary>The running containers by their <c>hostname</c>, which stands in place of the slot; ready or not, and IPv4 alone. Null: they have none.</summary>
-    [JsonConverter(typeof(ReplicaAddressesConverter))]
-    public IReadOnlyList<ReplicaAddress>? Hostnames { get; init; }
-
-    /// <summary>The ports on which the containers are known to listen.</summary>
-    public IReadOnlyList<ContainerPort> Ports { get; init => field = value ?? []; } = [];
-
-    /// <summary>Unique on the network.</summary>
-    public string FullName => $"{Stack}_{Service}";
-}
-
-/// <param name="Slot">The slot's number, or the node's name for a global service.</param>
-public sealed record ReplicaAddress(string Slot, string Address);
-
-/// <summary>
-/// Serializes replicas as one string, <c>1=10.128.0.2 2=10.128.1.2</c>: there may be thousands, and every node of a
-/// network is sent all of them.
-/// </summary>
-public sealed class ReplicaAddressesConverter : JsonConverter<IReadOnlyList<ReplicaAddress>>
-{
-    private const char Next = ' ';
-    private const char Is = '=';
-
-    /// <exception cref="JsonException">The text is not a valid list of replicas.</exception>
-    public override IReadOnlyList<ReplicaAddress> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
-    {
-        var text = reader.GetString() ?? "";
-        if (text.Length == 0)
-            return [];
-        var replicas = new List<ReplicaAddress>();
-        foreach (var part in text.AsSpan().Split(Next))
-        {
-            var replica = text.AsSpan(part);
-            var middle = replica.LastIndexOf(Is);
-            if (middle <= 0)
-                throw new JsonException($"'{replica}' is not a valid replica: expected SLOT=ADDRESS.");
-            replicas.Add(new ReplicaAddress(replica[..middle].ToString(), replica[(middle + 1)..].ToString()));
-        }
-
-        return replicas;
-    }
-
-    public override void Write(Utf8JsonWriter writer, IReadOnlyList<ReplicaAddress> value, JsonSerializerOptions options)
-    {
-        var text = new StringBuilder();
-        foreach (var replica in value)
-            text.Append(text.Length > 0 ? $"{Next}" : "").Append(replica.Slot).Append(Is).Append(replica.Address);
-        writer.WriteStringValue(text.ToString());
     }
 }

@@ -27,12 +27,3 @@ public sealed class BrowserTimeProvider(IJSRuntime browser) : TimeProvider
             _serverAhead = date - base.GetUtcNow();
     }
 }
-
-/// <summary>Moments as the reader's clock shows them.</summary>
-public static class LocalTimeFormatter
-{
-    extension(TimeProvider time)
-    {
-        public DateTimeOffset ToLocal(DateTimeOffset moment) => TimeZoneInfo.ConvertTime(moment, time.LocalTimeZone);
-    }
-}

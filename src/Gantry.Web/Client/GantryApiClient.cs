@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Net;
 using System.Net.Http.Json;
 using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
@@ -171,16 +170,3 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
 /// <param name="List">The whole list by ID; null for a change.</param>
 public sealed record ListUpdate<T>(Dictionary<string, T>? List, WatchEvent<T>? Change)
     where T : class;
-
-/// <param name="status">0: no answer.</param>
-public sealed class ApiException(HttpStatusCode status, string message, IReadOnlyList<string> problems) : Exception(message)
-{
-    public HttpStatusCode Status => status;
-
-    /// <summary>The single problems, if there are several; those of compose files with their position.</summary>
-    public IReadOnlyList<string> Problems => problems;
-
-    public bool IsUnanswered => status == 0;
-
-    public bool NeedsLogin => status == HttpStatusCode.Unauthorized;
-}

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
@@ -19,10 +18,3 @@ public sealed record ServiceSummary(
     int Revision,
     IReadOnlyList<string> Ports,
     string? Blocked);
-
-/// <summary>The format of what pages read in another form than <see cref="ApiJsonContext"/> has.</summary>
-[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
-[JsonSerializable(typeof(ListResponse<ServiceSummary>))]
-[JsonSerializable(typeof(WatchEvent<ServiceSummary>))]
-[JsonSerializable(typeof(StackDraft))]
-public sealed partial class WebUiJsonContext : JsonSerializerContext;

@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Components.Rendering;
 using MudBlazor;
 
 namespace Gantry.Web.Layout;
@@ -57,17 +56,4 @@ public static class GantryTheme
             Button = new ButtonTypography { FontFamily = Sans, FontSize = "0.875rem", FontWeight = "600", TextTransform = "none" },
         },
     };
-}
-
-/// <summary>Writes a theme's rules into a style element: MudBlazor's own provider writes markup, which the content security policy refuses.</summary>
-public sealed class ThemeStyle : MudThemeProvider
-{
-    protected override void BuildRenderTree(RenderTreeBuilder __builder)
-    {
-        __builder.OpenElement(0, "style");
-        __builder.AddContent(1, string.Concat(RulesIn(BuildMudBlazorScrollbar()), RulesIn(BuildTheme())));
-        __builder.CloseElement();
-    }
-
-    private static ReadOnlySpan<char> RulesIn(string markup) => markup.AsSpan()[(markup.IndexOf('>', StringComparison.Ordinal) + 1)..markup.LastIndexOf('<')];
 }

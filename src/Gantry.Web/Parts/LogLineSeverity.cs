@@ -1,5 +1,3 @@
-using System.Text.RegularExpressions;
-
 namespace Gantry.Web.Parts;
 
 /// <summary>How serious a line of output says it is.</summary>
@@ -9,25 +7,4 @@ public enum LogLineSeverity
     Debug,
     Warning,
     Error,
-}
-
-/// <summary>Recognizes the level of a line in the ways that programs usually write it.</summary>
-public static partial class LogLineSeverityParser
-{
-    /// <summary>The level is near the beginning: later, the same word is part of a sentence.</summary>
-    private const int Beginning = 80;
-
-    public static LogLineSeverity Of(string line)
-    {
-        var match = Word().Match(line, 0, Math.Min(line.Length, Beginning));
-        return !match.Success ? LogLineSeverity.None : char.ToLowerInvariant(match.Value[0]) switch
-        {
-            'w' => LogLineSeverity.Warning,
-            'd' or 't' => LogLineSeverity.Debug,
-            _ => LogLineSeverity.Error,
-        };
-    }
-
-    [GeneratedRegex(@"\b(error|err|fatal|critical|crit|panic|emerg|fail|warning|warn|debug|dbg|trace)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Word();
 }

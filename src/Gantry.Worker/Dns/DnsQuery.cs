@@ -142,31 +142,3 @@ internal enum QueryParseResult
     /// <summary>An update, a notification or another operation that is not a query.</summary>
     OtherOperation,
 }
-
-/// <summary>The record types that this server treats specially. All others are treated alike.</summary>
-internal static class RecordType
-{
-    public const ushort A = 1;
-    public const ushort Soa = 6;
-    public const ushort Ptr = 12;
-    public const ushort Aaaa = 28;
-    public const ushort Srv = 33;
-    public const ushort Opt = 41;
-
-    /// <summary>Types from here to 255 are requests, not data: zone transfers, ANY, key exchange (RFC 6895 3.1).</summary>
-    public const ushort FirstMeta = 249;
-    public const ushort Any = 255;
-}
-
-internal enum ResponseCode : byte
-{
-    NoError = 0,
-    FormatError = 1,
-    ServerFailure = 2,
-    NameError = 3,
-    NotImplemented = 4,
-    Refused = 5,
-
-    /// <summary>Unsupported EDNS version. Part of this code is in the OPT record (RFC 6891 6.1.3).</summary>
-    BadVersion = 16,
-}

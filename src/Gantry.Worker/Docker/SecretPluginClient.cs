@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 
 namespace Gantry.Worker.Docker;
 
@@ -67,20 +66,6 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
         }
     }
 }
-
-/// <summary>What a plug-in is told about the secret and the task that needs it.</summary>
-/// <remarks>source: swarmkit manager/drivers/secrets.go, <c>SecretsProviderRequest</c></remarks>
-internal sealed record SecretProviderRequest(
-    string SecretName,
-    IReadOnlyDictionary<string, string> SecretLabels,
-    string? ServiceHostname,
-    [property: JsonPropertyName("ServiceID")] string ServiceId,
-    string ServiceName,
-    IReadOnlyDictionary<string, string> ServiceLabels,
-    [property: JsonPropertyName("TaskID")] string TaskId,
-    string TaskName,
-    string TaskImage,
-    [property: JsonPropertyName("NodeID")] string NodeId);
 
 /// <remarks>Its <c>DoNotReuse</c> is not read: the plug-in is asked again for every task.</remarks>
 internal sealed record SecretProviderResponse(byte[]? Value, string? Err);

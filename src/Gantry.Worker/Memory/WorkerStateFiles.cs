@@ -1,7 +1,3 @@
-using System.Net;
-using System.Text.Json.Serialization;
-using Gantry.Model.Wire;
-using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Networking;
 using Microsoft.Extensions.Hosting;
@@ -37,57 +33,3 @@ internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(_routes.RunAsync(stoppingToken), _images.RunAsync(stoppingToken));
 }
-
-/// <summary>Names and published ports as stored in the data folder.</summary>
-internal sealed record StoredServiceDiscoveryState(
-    IReadOnlyList<AssignedNetwork> Networks, IReadOnlyList<AssignedPortRoute> Routes, [property: JsonPropertyName("askers")] IReadOnlyList<StoredDnsClientContainer> Clients)
-{
-    /// <summary>Null in files of earlier releases.</summary>
-    public AssignedMesh? Mesh { get; init; }
-
-    public static StoredServiceDiscoveryState From(ServiceDiscoveryState known) => new(
-        known.Networks,
-        known.Routes,
-        [.. known.Clients.Select(a => new StoredDnsClientContainer([.. a.Addresses.Select(address => $"{address}")], a.Networks, a.Servers.Count == 0 ? null : [.. a.Servers.Select(s => $"{s}")], a.Stack, a.Service))])
-    {
-        Mesh = known.Mesh,
-    };
-
-    /// <exception cref="FormatException">An address or a range is invalid: the file was edited or is damaged.</exception>
-    public ServiceDiscoveryState ToKnown()
-    {
-        foreach (var network in Networks)
-        {
-            if (new[] { network.Subnet, network.Ipv6Subnet }.FirstOrDefault(s => s is not null && !IPNetwork.TryParse(s, out _)) is { } subnet)
-                throw new FormatException($"'{subnet}' is not a valid subnet of network {network.Spec.Name}.");
-            if (network.Gateway is { } gateway)
-                Address(gateway);
-            foreach (var replica in (network.Services ?? []).SelectMany(s => s.Replicas.Concat(s.Ipv6Replicas ?? []).Concat(s.Hostnames ?? [])))
-                Address(replica.Address);
-        }
-
-        return new ServiceDiscoveryState(Networks, Routes, [.. Clients.Select(a => new DnsClientContainer([.. a.Addresses.Select(Address)], a.Networks) { Stack = a.Stack, Service = a.Service, Servers = [.. (a.Servers ?? []).Select(Server)] })]) { Mesh = Mesh };
-    }
-
-    private static IPEndPoint Server(string text) =>
-        IPEndPoint.TryParse(text, out var server) ? server : throw new FormatException($"'{text}' is not a valid server address.");
-
-    private static IPAddress Address(string text) =>
-        IPAddress.TryParse(text, out var address) ? address : throw new FormatException($"'{text}' is not a valid IP address.");
-}
-
-/// <summary>A <see cref="DnsClientContainer"/> as stored in the data folder.</summary>
-/// <param name="Servers">Its own DNS servers, <c>address:port</c>; empty in files of earlier releases.</param>
-/// <param name="Stack">Null in files of earlier releases.</param>
-/// <param name="Service">Null in files of earlier releases.</param>
-internal sealed record StoredDnsClientContainer(IReadOnlyList<string> Addresses, IReadOnlyList<string> Networks, IReadOnlyList<string>? Servers = null, string? Stack = null, string? Service = null);
-
-/// <summary>JSON format of the worker's memory. As with every stored record, only optional members may be added.</summary>
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
-    IgnoreReadOnlyProperties = true,
-    RespectNullableAnnotations = true,
-    RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(StoredServiceDiscoveryState))]
-[JsonSerializable(typeof(IReadOnlyList<PulledImage>))]
-internal sealed partial class WorkerStateJsonContext : JsonSerializerContext;

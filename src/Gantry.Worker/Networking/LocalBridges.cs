@@ -1,7 +1,5 @@
-using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
-using System.Numerics;
 
 namespace Gantry.Worker.Networking;
 
@@ -100,100 +98,6 @@ internal static class LocalBridges
             throw new NetworkingException($"Cannot set {file} to {value}: {e.Message} {consequence}", e);
         }
     }
-}
-
-/// <summary>
-/// An address range that this host reaches through an interface without a gateway, which tells a bridge's range. One
-/// file lists them all, however many interfaces containers have; the runtime's list of interfaces reads a file for
-/// each.
-/// </summary>
-internal sealed record LocalSubnet(string Interface, IPNetwork Range)
-{
-    private const string RoutesFile = "/proc/net/route";
-
-    /// <summary>Reads the IPv4 ranges.</summary>
-    /// <exception cref="NetworkingException">The routes cannot be read.</exception>
-    public static IReadOnlyList<LocalSubnet> ReadAll()
-    {
-        try
-        {
-            return Parse(File.ReadAllText(RoutesFile));
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            throw new NetworkingException($"Cannot read the routes of this machine: {unreadable.Message}", unreadable);
-        }
-    }
-
-    /// <summary>
-    /// Parses <c>/proc/net/route</c>: a heading, then interface, destination, gateway and mask among eleven columns.
-    /// Pure.
-    /// </summary>
-    public static IReadOnlyList<LocalSubnet> Parse(string routes)
-    {
-        var ranges = new List<LocalSubnet>();
-        foreach (var line in routes.Split('\n').Skip(1))
-        {
-            if (line.Split('\t', StringSplitOptions.TrimEntries) is [var name, var destination, var gateway, _, _, _, _, var mask, ..]
-                && Number(gateway) == 0 && Number(destination) != 0)
-            {
-                ranges.Add(new LocalSubnet(name, new IPNetwork(new IPAddress(Number(destination)), BitOperations.PopCount(Number(mask)))));
-            }
-        }
-
-        return ranges;
-    }
-
-    // In the machine's byte order, as the address type expects it.
-    private static uint Number(string hex) => uint.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
-}
-
-/// <summary>
-/// Lists the network interfaces of this machine, with retries. The runtime reads them one by one, and an interface that
-/// disappears meanwhile fails the whole list (an <see cref="ArgumentException"/>, 11 times in 4,762 reads beside a loop
-/// that makes and removes interfaces).
-/// </summary>
-internal static class HostInterfaces
-{
-    private const int MostAttempts = 10;
-
-    /// <exception cref="NetworkingException">All attempts failed.</exception>
-    public static IReadOnlyList<T> Select<T>(Func<NetworkInterface, T> look)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                return [.. NetworkInterface.GetAllNetworkInterfaces().Select(look)];
-            }
-            catch (Exception broken) when (broken is ArgumentException or NetworkInformationException or IOException)
-            {
-                if (attempt == MostAttempts)
-                    throw new NetworkingException($"Cannot read the network interfaces of this machine: {broken.Message}", broken);
-            }
-        }
-    }
-}
-
-/// <summary>Finds the addresses at which this machine can be reached, from its interfaces.</summary>
-internal static class InterfaceAddressReader
-{
-    // Interfaces that engines create: one per container, and a bridge per network. Ours leads to other nodes.
-    private static readonly string[] Made = ["docker", "br-", "veth", "gantry"];
-
-    /// <summary>Sorted by interface, without link-local addresses.</summary>
-    /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
-    public static IReadOnlyList<string> Read() => [.. HostInterfaces.Select(i => (i.Name, Addresses: Of(i))).OrderBy(i => i.Name, StringComparer.Ordinal).SelectMany(i => i.Addresses)];
-
-    /// <summary>Names of the interfaces that lead out of this machine.</summary>
-    /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
-    public static IReadOnlyList<string> Interfaces() => [.. HostInterfaces.Select(i => (i.Name, IsOut: Of(i).Count > 0)).Where(i => i.IsOut).Select(i => i.Name).Order(StringComparer.Ordinal)];
-
-    private static IReadOnlyList<string> Of(NetworkInterface network) =>
-        network is { OperationalStatus: OperationalStatus.Up or OperationalStatus.Unknown, NetworkInterfaceType: not NetworkInterfaceType.Loopback }
-        && !Made.Any(prefix => network.Name.StartsWith(prefix, StringComparison.Ordinal))
-            ? [.. network.GetIPProperties().UnicastAddresses.Where(a => !a.Address.IsIPv6LinkLocal).Select(a => $"{a.Address}").Order(StringComparer.Ordinal)]
-            : [];
 }
 
 /// <summary>An external network's range on this node, which somebody else assigned, and the address of its bridge.</summary>

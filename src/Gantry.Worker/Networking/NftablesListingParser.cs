@@ -54,14 +54,3 @@ internal static class NftablesListingParser
         _ => null,
     };
 }
-
-/// <summary>Key of a route, unique on a node.</summary>
-/// <param name="HostIp">Null means every address.</param>
-internal readonly record struct PublishedPortKey(IPAddress? HostIp, int Port, PortProtocol Protocol);
-
-internal enum PortProtocol
-{
-    Tcp,
-    Udp,
-    Sctp,
-}

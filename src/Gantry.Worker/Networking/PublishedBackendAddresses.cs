@@ -1,6 +1,4 @@
-using System.Net;
 using Gantry.Model.Tasks;
-using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Worker.Networking;
 
@@ -26,43 +24,5 @@ internal sealed class PublishedBackendAddresses
             return;
         _addresses = addresses;
         _changed.Raise();
-    }
-}
-
-/// <summary>
-/// The containers on other nodes that this node's rules led to until a moment ago. Their own node cannot see a client whose first
-/// packet is still on its way, or was lost and will be sent again; this one can. Not for concurrent use.
-/// </summary>
-internal sealed class LeavingBackends(TimeProvider time)
-{
-    public static readonly TimeSpan CheckPeriod = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>TCP repeats a first packet after 1, 3 and 7 s at the latest. A container that was killed never answers.</summary>
-    private static readonly TimeSpan LongestConnect = TimeSpan.FromSeconds(8);
-
-    private readonly HashSet<IPAddress> _left = [];
-    private HashSet<IPAddress> _current = [];
-
-    // Of the first that left: a service that crashes again and again must not hold up the updates of all others.
-    private long _since;
-
-    /// <param name="rules">What the kernel has now.</param>
-    public void Follow(DesiredNftablesRuleset rules, AppliedMeshConfig? mesh)
-    {
-        HashSet<IPAddress> remote = mesh is null ? [] : [.. rules.Backends.Where(mesh.Reaches)];
-        if (_left.Count == 0)
-            _since = time.GetTimestamp();
-        _left.UnionWith(_current);
-        _left.ExceptWith(remote);
-        _current = remote;
-    }
-
-    /// <summary>Reads all flows of the kernel, but only shortly after a container has left.</summary>
-    public bool HaveClientsConnecting()
-    {
-        if (_left.Count > 0 && time.GetElapsedTime(_since) < LongestConnect && ConntrackTable.IsAnyConnecting(_left))
-            return true;
-        _left.Clear();
-        return false;
     }
 }

@@ -57,6 +57,3 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
         }
     }
 }
-
-/// <summary>Reading or writing the kernel's tables failed. Nothing was changed: a transaction applies completely or not at all.</summary>
-internal sealed class NetworkingException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,6 +1,3 @@
-using Gantry.Worker.Tasks;
-using Microsoft.Extensions.Hosting;
-
 namespace Gantry.Worker.Session;
 
 /// <summary>Tracks when a manager was last heard from. A worker that has just started counts as having heard from one now.</summary>
@@ -24,20 +21,4 @@ internal sealed class ManagerContactTracker(TimeProvider time)
     public bool IsCutOff => Silence > 2 * HeartbeatEvery;
 
     public void RecordContact() => Volatile.Write(ref _heardAt, time.GetTimestamp());
-}
-
-/// <summary>Tells the node's tasks how long the manager has been silent: some must stop after a time without it.</summary>
-internal sealed class ManagerDisconnectMonitor(ManagerContactTracker contact, NodeTaskReconciler tasks, TimeProvider time) : BackgroundService
-{
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(LookPeriod, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            if (contact.IsCutOff)
-                await tasks.PostAsync(new NodeTaskReconcilerMessage.ManagerUnreachable(contact.Silence), stoppingToken);
-        }
-    }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker.Mapping;
 
@@ -63,59 +62,4 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
 
     // In this order: a client that is answered while the kernel's flows are read is no longer connecting, but has a socket.
     private bool IsStillIdle(ObservedTaskContainer container) => !node.ForgetConnections(container.Addresses) && node.ConnectionsOf(container.Pid) == 0;
-}
-
-/// <summary>
-/// Counts a container's open TCP connections that others opened, from the socket tables of its first process
-/// (<c>/proc/PID/net/tcp</c>, <c>tcp6</c>): those to a port on which it listens. Connections from the container itself do not
-/// count.
-/// </summary>
-internal static class InboundConnectionCounter
-{
-    private const string Listening = "0A";
-
-    // Two sides of one TCP connection end one after the other. These have sent all and the client has it all (FIN_WAIT2,
-    // TIME_WAIT, CLOSE). In any other state the kernel may still hold a part of the answer, although the process has closed
-    // the socket; it is lost with the container, and the client waits for it without end.
-    private static readonly string[] Ended = ["05", "06", "07", Listening];
-
-    // Each four bytes are in the byte order of the machine, so an IPv4 address ends with its first byte.
-    private const string LoopbackV4 = "7F";
-    private const string LoopbackV6 = "00000000000000000000000001000000";
-    private const string MappedV4 = "0000000000000000FFFF0000";
-    private const int LettersOfV4 = 8;
-
-    /// <returns>0 if the process cannot be seen.</returns>
-    public static int Of(int pid) => pid <= 0 ? 0 : In([.. Read($"/proc/{pid}/net/tcp"), .. Read($"/proc/{pid}/net/tcp6")]);
-
-    /// <param name="table">Lines such as <c>0: 0100007F:1F90 00000000:0000 0A …</c>; the heading is ignored.</param>
-    public static int In(IEnumerable<string> table)
-    {
-        var sockets = table.Select(line => line.Split(' ', 5, StringSplitOptions.RemoveEmptyEntries)).Where(fields => fields.Length > 3).ToList();
-        var listening = sockets.Where(s => s[3] == Listening).Select(s => PortOf(s[1])).ToHashSet();
-        return sockets.Count(s => !Ended.Contains(s[3]) && listening.Contains(PortOf(s[1])) && !IsLoopback(s[2]));
-    }
-
-    private static string[] Read(string path)
-    {
-        try
-        {
-            return File.ReadAllLines(path);
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            // The process has ended, or the kernel has no IPv6.
-            return [];
-        }
-    }
-
-    private static int PortOf(string endpoint) =>
-        int.TryParse(endpoint.AsSpan(endpoint.IndexOf(':', StringComparison.Ordinal) + 1), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var port) ? port : -1;
-
-    private static bool IsLoopback(string endpoint)
-    {
-        var address = endpoint[..endpoint.IndexOf(':', StringComparison.Ordinal)];
-        var isV4 = address.Length == LettersOfV4 || address.StartsWith(MappedV4, StringComparison.Ordinal);
-        return address == LoopbackV6 || (isV4 && address.EndsWith(LoopbackV4, StringComparison.Ordinal));
-    }
 }

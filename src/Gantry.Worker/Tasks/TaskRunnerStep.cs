@@ -1,5 +1,4 @@
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Worker.Tasks;
@@ -65,44 +64,4 @@ internal abstract record TaskRunnerStep
         _ when desired == DesiredTaskState.Remove => new Remove(),
         _ => new ReportState(observed, ""),
     };
-}
-
-/// <summary>Keeps the container of <c>gantry run</c> ready, but not started, until its client is attached or has not come in time.</summary>
-internal sealed class ClientAttachGate(TimeProvider time)
-{
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(15);
-
-    private readonly Lock _lock = new();
-    private long? _since;
-    private bool _isOpen;
-
-    /// <summary>Whether the last <see cref="DesiredOf"/> held the container back: it must be asked again, although nothing changes.</summary>
-    public bool IsHolding { get; private set; }
-
-    /// <summary>The state that the runner may go to now.</summary>
-    public DesiredTaskState DesiredOf(AssignedTask task, ObservedTaskContainer? container)
-    {
-        lock (_lock)
-        {
-            var waits = task is { AwaitsClient: true, Desired: DesiredTaskState.Running } && container is { Phase: ContainerPhase.Created };
-            _isOpen |= waits && time.GetElapsedTime(_since ??= time.GetTimestamp()) >= LongestWait;
-            IsHolding = waits && !_isOpen;
-            return IsHolding ? DesiredTaskState.Ready : task.Desired;
-        }
-    }
-
-    /// <summary>Lets the container start, because a client is attached.</summary>
-    /// <returns>False if it was not waiting: the client may have missed output.</returns>
-    public bool TryOpen(Action wake)
-    {
-        lock (_lock)
-        {
-            if (_since is null || _isOpen)
-                return false;
-            _isOpen = true;
-        }
-
-        wake();
-        return true;
-    }
 }

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
+using Gantry.Cli.Commands;
+using Gantry.Cli.Output;
 using Gantry.Model.Ingress;
-using Gantry.Output;
 
 namespace Gantry.Commands;
 
@@ -11,13 +12,13 @@ internal sealed class IngressLimitOptions
     private const int MinHeaderBytes = 4 << 10;
     private const int MaxHeaderBytes = 16 << 20;
 
-    private readonly Option<string?> _headerBytes = ServerAndWorkerOptions.Text(
+    private readonly Option<string?> _headerBytes = TextOption.Create(
         "--ingress-max-header-bytes", "Largest URL, and largest size of all headers, that the ingress accepts (default 1048576)", "BYTES");
 
-    private readonly Option<string?> _headerTimeout = ServerAndWorkerOptions.Text(
+    private readonly Option<string?> _headerTimeout = TextOption.Create(
         "--ingress-header-timeout", "How long a client of the ingress may take to send its headers (default 1m)", "DURATION");
 
-    private readonly Option<string?> _keepAliveTimeout = ServerAndWorkerOptions.Text(
+    private readonly Option<string?> _keepAliveTimeout = TextOption.Create(
         "--ingress-keepalive-timeout", "How long the ingress keeps an idle connection open (default 5m)", "DURATION");
 
     public IEnumerable<Option<string?>> All => [_headerBytes, _headerTimeout, _keepAliveTimeout];

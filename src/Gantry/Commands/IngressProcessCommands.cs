@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Cli.Commands;
 using Gantry.Roles;
 
 namespace Gantry.Commands;
@@ -8,10 +9,10 @@ internal static class IngressProcessCommands
 {
     public static Command CreateKeep()
     {
-        var folder = ServerAndWorkerOptions.Text("--folder", "Directory of the ingress", "DIR");
-        var owner = ServerAndWorkerOptions.Text("--owner", "Data directory of the node", "DIR");
-        var http = ServerAndWorkerOptions.Text("--http", "Address for HTTP", "ADDR:PORT");
-        var https = ServerAndWorkerOptions.Text("--https", "Address for HTTPS", "ADDR:PORT");
+        var folder = TextOption.Create("--folder", "Directory of the ingress", "DIR");
+        var owner = TextOption.Create("--owner", "Data directory of the node", "DIR");
+        var http = TextOption.Create("--http", "Address for HTTP", "ADDR:PORT");
+        var https = TextOption.Create("--https", "Address for HTTPS", "ADDR:PORT");
         var command = new Command("keep", "Keep the ingress of this node running") { folder, owner, http, https };
         command.Hidden = true;
         command.SetAction((parsed, ct) => IngressProcessRunner.KeepAsync(
@@ -25,10 +26,10 @@ internal static class IngressProcessCommands
 
     public static Command CreateServe()
     {
-        var folder = ServerAndWorkerOptions.Text("--folder", "Directory of the ingress", "DIR");
-        var owner = ServerAndWorkerOptions.Text("--owner", "Data directory of the node", "DIR");
-        var http = ServerAndWorkerOptions.Text("--http", "File descriptor of the HTTP socket", "NUMBER");
-        var https = ServerAndWorkerOptions.Text("--https", "File descriptor of the HTTPS socket", "NUMBER");
+        var folder = TextOption.Create("--folder", "Directory of the ingress", "DIR");
+        var owner = TextOption.Create("--owner", "Data directory of the node", "DIR");
+        var http = TextOption.Create("--http", "File descriptor of the HTTP socket", "NUMBER");
+        var https = TextOption.Create("--https", "File descriptor of the HTTPS socket", "NUMBER");
         var command = new Command("serve", "Serve requests on inherited sockets") { folder, owner, http, https };
         command.Hidden = true;
         command.SetAction((parsed, ct) => IngressProcessRunner.ServeAsync(parsed.GetValue(folder) ?? "", parsed.GetValue(owner) ?? "", parsed.GetValue(http), parsed.GetValue(https), ct));

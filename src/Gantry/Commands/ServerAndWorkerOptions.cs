@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Net;
+using Gantry.Cli.Commands;
+using Gantry.Cli.Commands.Nodes;
+using Gantry.Cli.Output;
 using Gantry.Model.Ingress;
-using Gantry.Output;
 using Gantry.Roles;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
@@ -15,17 +17,17 @@ internal sealed class ServerAndWorkerOptions
     private const int HttpPort = 80;
     private const int HttpsPort = 443;
 
-    private readonly Option<string?> _dataDir = Text("--data-dir", "Data directory for state and keys (default /var/lib/gantry)", "DIR");
-    private readonly Option<string?> _engine = Text("--engine", "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)", "unix://PATH");
-    private readonly Option<string?> _dns = Text("--dns-listen", "Listen address of the cluster DNS for processes on this machine, or 'off' (default 127.0.0.1:5300)", "ADDR:PORT");
-    private readonly Option<string?> _advertise = Text("--advertise", "IP address or DNS name at which other nodes can reach this machine (default: its first non-loopback address)", "ADDR");
-    private readonly Option<string?> _name = Text("--name", "Node name (default: the hostname)", "NAME");
-    private readonly Option<string?> _meshPort = Text("--mesh-port", "UDP port for WireGuard traffic from other nodes (default 51820)", "PORT");
+    private readonly Option<string?> _dataDir = TextOption.Create("--data-dir", "Data directory for state and keys (default /var/lib/gantry)", "DIR");
+    private readonly Option<string?> _engine = TextOption.Create("--engine", "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)", "unix://PATH");
+    private readonly Option<string?> _dns = TextOption.Create("--dns-listen", "Listen address of the cluster DNS for processes on this machine, or 'off' (default 127.0.0.1:5300)", "ADDR:PORT");
+    private readonly Option<string?> _advertise = TextOption.Create("--advertise", "IP address or DNS name at which other nodes can reach this machine (default: its first non-loopback address)", "ADDR");
+    private readonly Option<string?> _name = TextOption.Create("--name", "Node name (default: the hostname)", "NAME");
+    private readonly Option<string?> _meshPort = TextOption.Create("--mesh-port", "UDP port for WireGuard traffic from other nodes (default 51820)", "PORT");
 
-    private readonly Option<string?> _ingress = Text("--ingress-listen", "Listen address of the ingress for HTTP, or 'off' (default [::]:80, for IPv4 and IPv6). Only used if a service has a route", "ADDR:PORT");
-    private readonly Option<string?> _ingressTls = Text("--ingress-tls-listen", "Listen address of the ingress for HTTPS, or 'off' (default [::]:443)", "ADDR:PORT");
+    private readonly Option<string?> _ingress = TextOption.Create("--ingress-listen", "Listen address of the ingress for HTTP, or 'off' (default [::]:80, for IPv4 and IPv6). Only used if a service has a route", "ADDR:PORT");
+    private readonly Option<string?> _ingressTls = TextOption.Create("--ingress-tls-listen", "Listen address of the ingress for HTTPS, or 'off' (default [::]:443)", "ADDR:PORT");
 
-    private readonly Option<string?> _ingressProxies = Text("--ingress-trusted-proxies", "IP addresses or ranges of proxies in front of the ingress whose X-Forwarded-For and X-Forwarded-Proto headers are trusted (default: none)", "CIDR[,CIDR]");
+    private readonly Option<string?> _ingressProxies = TextOption.Create("--ingress-trusted-proxies", "IP addresses or ranges of proxies in front of the ingress whose X-Forwarded-For and X-Forwarded-Proto headers are trusted (default: none)", "CIDR[,CIDR]");
 
     private readonly IngressLimitOptions _ingressLimits = new();
 
@@ -33,10 +35,8 @@ internal sealed class ServerAndWorkerOptions
 
     private IEnumerable<Option<string?>> All => [_dataDir, _engine, _dns, _ingress, _ingressTls, _ingressProxies, .. _ingressLimits.All, _advertise, _name, _meshPort];
 
-    public static Option<string?> Text(string name, string description, string value) => new(name) { Description = description, HelpName = value };
-
     public static Option<string?> Config() =>
-        Text("--config", $"YAML file with values for these options. Its keys are the option names without the leading dashes (default {ServerConfigFile.DefaultPath}, if it exists)", "FILE");
+        TextOption.Create("--config", $"YAML file with values for these options. Its keys are the option names without the leading dashes (default {ServerConfigFile.DefaultPath}, if it exists)", "FILE");
 
     public static string NameOf(Option<string?> option) => option.Name.TrimStart('-');
 
@@ -50,7 +50,7 @@ internal sealed class ServerAndWorkerOptions
         Path.GetFullPath(values.Value(_dataDir, "/var/lib/gantry")),
         EngineOf(values),
         ServerOptionsParser.Host(_advertise.Name, values.Value(_advertise, AdvertiseAddressDetector.First())),
-        ServerOptionsParser.NodeName(values.Value(_name, Dns.GetHostName())),
+        NodeOptionParser.ParseName(values.Value(_name, Dns.GetHostName())),
         Listener(values, _dns, $"127.0.0.1:{DnsPort}"),
         ServerOptionsParser.Port("--mesh-port", values.Value(_meshPort, "51820")))
     {
@@ -84,18 +84,4 @@ internal sealed class ServerAndWorkerOptions
             throw new CliException(ExitCode.Usage, wrong.Message);
         }
     }
-}
-
-/// <summary>Settings of a server or worker. Flags take precedence over <c>GANTRY_*</c>, and these over the configuration file.</summary>
-internal sealed class LayeredConfiguration(ParseResult parsed, CliEnvironment environment, IReadOnlyDictionary<string, string> file)
-{
-    /// <returns><c>GANTRY_DATA_DIR</c> for <c>--data-dir</c>.</returns>
-    public static string GetVariableName(Option option) => $"GANTRY_{option.Name.TrimStart('-').Replace('-', '_').ToUpperInvariant()}";
-
-    public string? Variable(string name) => environment.Variable(name);
-
-    public string? Given(Option<string?> option) =>
-        parsed.GetValue(option) ?? environment.Variable(GetVariableName(option)) ?? file.GetValueOrDefault(ServerAndWorkerOptions.NameOf(option));
-
-    public string Value(Option<string?> option, string otherwise) => Given(option) ?? otherwise;
 }

@@ -1,8 +1,6 @@
 using System.Net;
-using System.Text.RegularExpressions;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Usage;
-using Gantry.Worker.Networking;
 using Gantry.Worker.Session.Https;
 
 namespace Gantry.Doctor;
@@ -64,117 +62,6 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
     }
 
     private static DateTimeOffset Utc(DateTime local) => new(local.ToUniversalTime());
-}
-
-/// <summary>Finds the mounted cgroups.</summary>
-internal static class CgroupProbe
-{
-    private const string Root = "/sys/fs/cgroup";
-
-    public static CgroupProbeResult Read()
-    {
-        var mounts = File.ReadLines("/proc/mounts").Select(l => l.Split(' ')).Where(w => w.Length > 3).ToList();
-        if (mounts.Any(m => m[1] == Root && m[2] == "cgroup2"))
-            return new CgroupProbeResult(2, File.ReadAllText($"{Root}/cgroup.controllers").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-        var controllers = mounts.Where(m => m[2] == "cgroup").SelectMany(m => m[3].Split(',')).Distinct().ToList();
-        return controllers.Count == 0 ? new CgroupProbeResult(null, []) : new CgroupProbeResult(1, controllers);
-    }
-}
-
-/// <summary>Measures the free space of a folder's disk.</summary>
-internal static class DiskSpaceProbe
-{
-    /// <param name="folder">If it does not exist yet, its nearest existing parent is used.</param>
-    /// <returns>Null if unknown.</returns>
-    public static DiskSpaceProbeResult? Read(string what, string folder)
-    {
-        var there = folder;
-        while (!Directory.Exists(there) && Path.GetDirectoryName(there) is { } parent)
-            there = parent;
-        try
-        {
-            var disk = new DriveInfo(there);
-            return new DiskSpaceProbeResult(what, folder, disk.TotalSize, disk.AvailableFreeSpace);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
-}
-
-/// <summary>Finds the processes that use the ports of a server or worker.</summary>
-internal static partial class PortProbe
-{
-    private const int DnsPort = 53;
-
-    // An address reserved for documentation: only a listener on all addresses conflicts with it.
-    private static readonly IPAddress Nowhere = IPAddress.Parse("192.0.2.53");
-
-    public static async Task<IReadOnlyList<PortProbeResult>> ReadAsync(
-        MachineProbeSettings target, DataFolderProbeResult folder, IReadOnlyList<IPAddress> gateways, CancellationToken ct)
-    {
-        var listening = await ListeningPorts.ReadAsync(ct);
-        List<PortProbeResult> ports = [];
-        var (api, telemetry) = (target.ApiListen, target.TelemetryListen);
-        if (folder.HasServer || !folder.HasNode)
-        {
-            var need = folder.HasServer ? PortRequirementLevel.Now : PortRequirementLevel.AsServer;
-            ports.Add(new($"{api.Port}", "the control API and workers", need, Tcp(api), "set another port with --api-listen ADDR:PORT"));
-            ports.Add(new($"{telemetry.Port}", "health and metrics", need, Tcp(telemetry), "set another port with --telemetry-listen ADDR:PORT"));
-        }
-
-        ports.Add(new(
-            $"{DnsPort}", "DNS for containers, on the addresses of this machine in the container networks", PortRequirementLevel.Now,
-            gateways.Prepend(Nowhere).Select(a => Tcp(new IPEndPoint(a, DnsPort)) ?? Udp(new IPEndPoint(a, DnsPort))).FirstOrDefault(h => h is not null),
-            "configure it to listen only on its own addresses (dnsmasq: bind-dynamic and listen-address=127.0.0.1; BIND: listen-on)"));
-        if (target.DnsListen is { } names)
-            ports.Add(new($"{names.Port}", "DNS for processes on this machine", PortRequirementLevel.Perhaps, Udp(names) ?? Tcp(names), "set another port with --dns-listen ADDR:PORT, or turn it off with --dns-listen off"));
-        return ports;
-
-        PortHolder? Tcp(IPEndPoint at) => HolderOf(listening.HolderOf(at.Address, at.Port, PortProtocol.Tcp, []));
-
-        PortHolder? Udp(IPEndPoint at) => HolderOf(listening.HolderOf(at.Address, at.Port, PortProtocol.Udp, []));
-    }
-
-    private static PortHolder? HolderOf(string? text) =>
-        text is null ? null : new PortHolder(NamedProcess().Match(text) is { Success: true } match ? match.Groups[1].Value : null, text);
-
-    [GeneratedRegex(@"^process (.+) \(pid \d+\) on ")]
-    private static partial Regex NamedProcess();
-}
-
-/// <summary>Finds the time service that sets this machine's clock.</summary>
-internal static class TimeServiceProbe
-{
-    // Process names as in the kernel: at most 15 characters.
-    private static readonly Dictionary<string, string> Services = new()
-    {
-        ["chronyd"] = "chronyd",
-        ["systemd-timesyn"] = "systemd-timesyncd",
-        ["ntpd"] = "ntpd",
-        ["openntpd"] = "openntpd",
-        ["phc2sys"] = "phc2sys",
-    };
-
-    /// <returns>Null if no known service runs.</returns>
-    public static string? Find() => Directory.EnumerateDirectories("/proc")
-        .Where(d => char.IsAsciiDigit(Path.GetFileName(d)[0]))
-        .Select(NameOf)
-        .Select(n => Services.GetValueOrDefault(n))
-        .FirstOrDefault(s => s is not null);
-
-    private static string NameOf(string process)
-    {
-        try
-        {
-            return File.ReadAllText(Path.Combine(process, "comm")).Trim();
-        }
-        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
-        {
-            return "";
-        }
-    }
 }
 
 /// <summary>What to examine on this machine: the values from the command line, else those that a server or worker here would use.</summary>

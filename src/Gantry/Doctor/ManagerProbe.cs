@@ -1,13 +1,9 @@
-using System.Buffers.Binary;
-using System.Globalization;
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Gantry.Client;
+using Gantry.Cli.Client;
 using Gantry.Worker.Session.Https;
 
 namespace Gantry.Doctor;
@@ -83,52 +79,4 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
     }
 
     private static Exception Innermost(Exception failure) => failure.InnerException is { } inner ? Innermost(inner) : failure;
-}
-
-/// <summary>
-/// Reads the MTU of interfaces. It asks the kernel through a socket, because /sys may show another network namespace
-/// than this process's.
-/// </summary>
-internal static partial class MtuProbe
-{
-    private const nuint GetMtu = 0x8921;
-    private const int NameRoom = 16;
-
-    /// <summary>Size of a struct ifreq: the name, then a union.</summary>
-    private const int RequestRoom = 40;
-
-    /// <returns>Null if there is no default route.</returns>
-    public static MtuProbeResult? Read(string? bridge)
-    {
-        if (DefaultLink() is not { } link || MtuOf(link) is not { } mtu)
-            return null;
-        return bridge is not null && MtuOf(bridge) is { } inside ? new MtuProbeResult(link, mtu, bridge, inside) : new MtuProbeResult(link, mtu, null, 0);
-    }
-
-    private static string? DefaultLink() => File.ReadLines("/proc/net/route").Skip(1)
-        .Select(l => l.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
-        .Where(w => w is [_, "00000000", _, _, _, _, _, "00000000", ..])
-        .OrderBy(w => int.Parse(w[6], CultureInfo.InvariantCulture))
-        .Select(w => w[0])
-        .FirstOrDefault();
-
-    private static unsafe int? MtuOf(string link)
-    {
-        Span<byte> request = stackalloc byte[RequestRoom];
-        request.Clear();
-        if (Encoding.UTF8.GetByteCount(link) >= NameRoom)
-            return null;
-        Encoding.UTF8.GetBytes(link, request);
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        fixed (byte* asked = request)
-        {
-            if (Ask((int)socket.Handle, GetMtu, asked) != 0)
-                return null;
-        }
-
-        return BinaryPrimitives.ReadInt32LittleEndian(request[NameRoom..]);
-    }
-
-    [LibraryImport("libc", EntryPoint = "ioctl")]
-    private static unsafe partial int Ask(int descriptor, nuint request, byte* argument);
 }

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Gantry.Output;
+using Gantry.Cli.Output;
 
 namespace Gantry.Roles;
 

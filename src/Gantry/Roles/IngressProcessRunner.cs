@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
+using Gantry.Cli.Output;
 using Gantry.Ingress.Hosting;
 using Gantry.Model.Ingress;
-using Gantry.Output;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Roles;

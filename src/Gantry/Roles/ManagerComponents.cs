@@ -1,11 +1,11 @@
-using Gantry.Manager.Audit;
-using Gantry.Manager.Certificates;
-using Gantry.Manager.Control;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
+using Gantry.Manager.Features.Events;
+using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Leadership;
-using Gantry.Manager.Planning;
-using Gantry.Manager.Schedule;
-using Gantry.Manager.Security;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Microsoft.Extensions.Logging;

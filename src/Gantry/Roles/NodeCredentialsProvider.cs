@@ -1,9 +1,6 @@
-using System.Net;
+using Gantry.Cli.Output;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
-using Gantry.Output;
-using Gantry.Worker.Docker;
-using Gantry.Worker.Ingress;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 
@@ -99,16 +96,4 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
 
     [LoggerMessage(LogLevel.Warning, "Could not join the cluster, retrying: {Reason}")]
     private partial void LogNotYet(string reason);
-}
-
-/// <summary>Settings of a worker, whether standalone or inside a server.</summary>
-/// <param name="Advertise">Address or name at which others reach this machine.</param>
-/// <param name="Name">The preferred name of the node.</param>
-/// <param name="MeshPort">UDP port on which other nodes reach this one through WireGuard.</param>
-internal sealed record WorkerSettings(string DataDirectory, EngineAddress Engine, string Advertise, string Name, IPEndPoint? DnsListen, int MeshPort)
-{
-    public IngressListenerSettings Ingress { get; init; } = new(null, null);
-
-    /// <summary>Nobody gave <see cref="Advertise"/>.</summary>
-    public bool IsAdvertiseDetected { get; init; }
 }

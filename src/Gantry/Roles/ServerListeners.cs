@@ -1,23 +1,17 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
-using System.Text.RegularExpressions;
-using Gantry.Client;
-using Gantry.Compose;
-using Gantry.Manager.Api;
-using Gantry.Manager.Api.OpenApi;
-using Gantry.Manager.Api.Telemetry;
-using Gantry.Manager.Control;
-using Gantry.Manager.Security;
-using Gantry.Manager.State;
-using Gantry.Model.Api;
-using Gantry.Model.Nodes;
-using Gantry.Model.Stacks;
-using Gantry.Output;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Features.Telemetry;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.Hosting;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -40,20 +34,20 @@ internal sealed class ServerListeners : IAsyncDisposable
         _settings = settings;
         _box = box;
         var now = time.GetUtcNow();
-        _control = Application(logs, kestrel => ListenControl(kestrel, authority, time), services => services.AddControlApi());
         var streams = new WorkerStreamOpener(manager.Sessions.OpenAsync, manager.Ids);
         IReadOnlyList<string> managers = [settings.ManagerAddress];
-        var commands = ControlOperations.For(manager.Store, manager.Ids, time, box, keys, streams, authority, () => managers, UploadedComposeReader.Read, ReservedPorts());
         var facts = new ServerRuntimeStatus(
             ProductVersion.Text, "sqlite", now, () => worker.Identity.Id, _ => Task.FromResult(ServerSelfChecks.Of(manager.Store.Current, worker, box, settings.DataDirectory)))
         {
             PageAddress = () => _hasOwnPort ? new UriBuilder(settings.ManagerAddress) { Port = settings.UiListen?.Port ?? 0 }.Uri.ToString() : $"{settings.ManagerAddress}/",
         };
-        var callers = new RequestAuthenticator(token, commands.Credentials, new NodeAuthenticator(authority, manager.Store, time));
+        var api = new ControlApiDependencies(manager.Store, streams, facts, authority, manager.Sessions, manager.Usages, () => managers, time);
+        _control = Application(logs, kestrel => ListenControl(kestrel, authority, time), services => services.AddControlApi(api, manager.Ids, keys, box, ReservedPorts()).AddSingleton(manager.Events));
+        var callers = new RequestAuthenticator(token, _control.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, manager.Store, time));
         var hosts = new HostHeaderCheck([.. OwnNames()]);
         _control.Use(next => http => http.Request.IsHttps ? hosts.InvokeAsync(http, next) : next(http));
         _control.Use(next => http => WebUiFileServer.InvokeAsync(http, next));
-        _control.MapControlApi(new ControlApiDependencies(manager.Store, commands, streams, facts, authority, manager.Sessions, manager.Usages, manager.Events, () => managers, callers.Of, time));
+        _control.MapControlApi(callers.Of);
 
         _telemetry = Application(logs, kestrel => kestrel.Listen(settings.TelemetryListen), _ => { });
 
@@ -169,138 +163,4 @@ internal sealed class ServerListeners : IAsyncDisposable
 
     private static string? HostIpOf(IPEndPoint endpoint) =>
         endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any) ? null : endpoint.Address.ToString();
-}
-
-/// <summary>
-/// Refuses requests for a DNS name that is not this server's. Whoever owns a name can point it to any address, and their page in a
-/// visitor's browser could then read what is served there (DNS rebinding).
-/// </summary>
-/// <param name="names">The DNS names in the server's certificate.</param>
-internal sealed class HostHeaderCheck(IReadOnlyList<string> names)
-{
-    public Task InvokeAsync(HttpContext http, RequestDelegate next)
-    {
-        var host = http.Request.Host.Host.TrimEnd('.');
-
-        // Workers may join by any name: they know the manager by its CA, and prove themselves with a join token or a certificate.
-        // Health checks of load balancers may name no host; browsers always do.
-        return host.Length == 0 || IPAddress.TryParse(host, out _) || names.Contains(host, StringComparer.OrdinalIgnoreCase) || http.Request.Path.StartsWithSegments("/v1/link")
-            ? next(http)
-            : ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.Misdirected(
-                $"This server is not known by the name '{host}'. Use its IP address, or start it with --tls-san {host}.").Problem);
-    }
-}
-
-/// <summary>Sends those who typed http:// on to https://, instead of closing their connection without a word.</summary>
-internal static partial class HttpsRedirect
-{
-    private const byte TlsHandshake = 0x16;
-    private const int LongestHead = 8 * 1024;
-
-    /// <summary>As long as Kestrel gives a TLS handshake.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-
-    public static async Task InvokeAsync(ConnectionContext connection, ConnectionDelegate next)
-    {
-        if (await IsTlsAsync(connection))
-            await next(connection);
-    }
-
-    /// <returns>False if the client was answered, or has said nothing.</returns>
-    private static async Task<bool> IsTlsAsync(ConnectionContext connection)
-    {
-        using var late = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        late.CancelAfter(Timeout);
-        var input = connection.Transport.Input;
-        try
-        {
-            var read = await input.ReadAsync(late.Token);
-            if (read.Buffer.IsEmpty || read.Buffer.FirstSpan[0] == TlsHandshake)
-            {
-                input.AdvanceTo(read.Buffer.Start);
-                return true;
-            }
-
-            while (!read.IsCompleted && read.Buffer.Length < LongestHead && !Encoding.ASCII.GetString(read.Buffer).Contains("\r\n\r\n", StringComparison.Ordinal))
-            {
-                input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-                read = await input.ReadAsync(late.Token);
-            }
-
-            var head = Encoding.ASCII.GetString(read.Buffer);
-            input.AdvanceTo(read.Buffer.End);
-            await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(ResponseTo(head)), late.Token);
-        }
-        catch (OperationCanceledException) when (late.IsCancellationRequested)
-        {
-            connection.Abort();
-        }
-        catch (ConnectionResetException)
-        {
-            // Scanners and load balancers look whether the port is open, and leave.
-        }
-
-        return false;
-    }
-
-    private static string ResponseTo(string head) =>
-        Request().Match(head) is { Success: true } request && Host().Match(head) is { Success: true } host
-            ? $"HTTP/1.1 307 Temporary Redirect\r\nLocation: https://{host.Groups[1].Value}{request.Groups[1].Value}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
-            : "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
-
-    [GeneratedRegex(@"\A[A-Z]+ (/[!-~]*) HTTP/1\.[01]\r\n", RegexOptions.CultureInvariant)]
-    private static partial Regex Request();
-
-    [GeneratedRegex(@"\r\nHost: *([A-Za-z0-9.:\[\]-]+) *\r\n", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
-    private static partial Regex Host();
-}
-
-/// <summary>The manager's only access to the compose reader.</summary>
-internal static class UploadedComposeReader
-{
-    public static ComposeReadOutcome Read(string stack, Bundle bundle)
-    {
-        var variables = BundleFileClassifier.Variables(bundle);
-        if (variables.Problems.Count > 0)
-            return Invalid(variables.Problems, bundle);
-        var (whole, texts) = (bundle with { Variables = variables.Values }, new ParsedYamlCache());
-        return ComposeReader.Read(stack, whole, texts) switch
-        {
-            ComposeReadResult.ValidStack accepted => new ComposeReadOutcome.ParsedCompose(
-                accepted.Stack,
-                [.. accepted.Warnings.Where(w => w.Severity is ProblemSeverity.Warning).Select(ComposeProblemFormatter.Plain)],
-                [.. accepted.Warnings.Where(w => w.Severity is ProblemSeverity.Notice).Select(ComposeProblemFormatter.Plain)],
-                whole.Variables,
-                BundleFileClassifier.NamedFiles(accepted.Stack, whole, texts)),
-            ComposeReadResult.ValidationFailure refused => Invalid(refused.Problems, bundle),
-            var other => throw new InvalidOperationException($"Unexpected result of reading the compose files: {other}."),
-        };
-    }
-
-    private static ComposeReadOutcome.Invalid Invalid(IReadOnlyList<ComposeProblem> problems, Bundle bundle) =>
-        new([.. problems.Select(p => ComposeProblemFormatter.Write([p], bundle).TrimEnd())]);
-}
-
-/// <summary>Health checks of this server.</summary>
-internal static class ServerSelfChecks
-{
-    /// <summary>A change needs a few pages in the store's log; with less free space than this, the next one may fail.</summary>
-    private const long LeastFreeBytes = 1 << 20;
-
-    public static IReadOnlyList<ServerSelfCheckResult> Of(Snapshot state, WorkerComponents worker, DataKeyCipher secrets, string dataDirectory) =>
-    [
-        new("data directory", DiskProblem(dataDirectory)),
-        new("worker", state.Find(worker.Identity.Id) is { State: not NodeState.Unknown } ? null : "The worker has not connected to the manager yet. Wait a moment."),
-        new("engine", worker.Engine.Problem),
-        new("published ports", worker.Routes.Problem),
-        new("secrets", secrets.IsLocked ? new SecretsLockedException().Message : null),
-    ];
-
-    private static string? DiskProblem(string dataDirectory)
-    {
-        var free = new DriveInfo(dataDirectory).AvailableFreeSpace;
-        return free >= LeastFreeBytes
-            ? null
-            : $"The disk with {dataDirectory} has only {ByteSizeFormatter.Text(free)} free, so changes are rejected. Free some disk space. A restart is not needed.";
-    }
 }

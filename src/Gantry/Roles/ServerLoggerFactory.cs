@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 
@@ -34,19 +32,4 @@ internal static class ServerLoggerFactory
 
         // If a host cannot start, the exception is also thrown, and we report it in one sentence.
         .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None));
-}
-
-/// <summary>Reports the startup state to systemd (sd_notify: one datagram to the socket that it named).</summary>
-internal static class SystemdNotifier
-{
-    public static async Task NotifyAsync(string state, Func<string, string?> variable)
-    {
-        if (variable("NOTIFY_SOCKET") is not { Length: > 0 } path)
-            return;
-
-        // A leading @ means the abstract namespace, whose names start with a zero byte.
-        var address = path[0] == '@' ? '\0' + path[1..] : path;
-        using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-        await socket.SendToAsync(Encoding.UTF8.GetBytes(state), new UnixDomainSocketEndPoint(address));
-    }
 }

@@ -1,23 +1,13 @@
 using System.Net;
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
-using System.Text;
-using Gantry.Client;
-using Gantry.Manager.Audit;
-using Gantry.Manager.Certificates;
-using Gantry.Manager.Control;
-using Gantry.Manager.Security;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Events;
+using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Sqlite;
-using Gantry.Model.Files;
 using Gantry.Model.Ids;
-using Gantry.Model.Networks;
-using Gantry.Model.Secrets;
-using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
-using Gantry.Output;
-using Gantry.Worker.Docker;
-using Gantry.Worker.Ingress;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Tasks;
 using Microsoft.Extensions.Hosting;
@@ -135,160 +125,4 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
 
     [LoggerMessage(LogLevel.Error, "{Problem}")]
     private static partial void LogUndecryptable(ILogger log, string problem);
-}
-
-/// <summary>
-/// Determines the node id of a server's own worker, from its data folder and never from its hostname. A new folder is a
-/// new node.
-/// </summary>
-internal static class LocalNodeIdResolver
-{
-    /// <exception cref="CliException">The file is damaged.</exception>
-    public static NodeId In(string dataDirectory, Snapshot state)
-    {
-        var path = Path.Combine(dataDirectory, "node.id");
-        var text = File.Exists(path) ? File.ReadAllText(path).Trim('\0', '\n', ' ') : null;
-        if (text is { Length: > 0 })
-            return Parse(text, path);
-
-        // A power loss could leave the file of earlier versions empty. The machine is still the same node: with another
-        // id, its volumes would seem to be on a node that is gone.
-        var registered = text is null ? null : state.Nodes.Where(n => n is { IsManager: true, KeyHash: null }).MinBy(n => n.CreatedAt);
-        var id = registered?.Id ?? IdGenerator.Secure().NextNode();
-        DurableFile.Write(path, Encoding.ASCII.GetBytes(id.ToString()));
-        return id;
-    }
-
-    private static NodeId Parse(string text, string path)
-    {
-        try
-        {
-            return NodeId.Parse(text);
-        }
-        catch (FormatException damaged)
-        {
-            throw new CliException(
-                ExitCode.Error, $"Cannot read the ID of this node in {path}: {damaged.Message}", $"Empty the file with 'truncate --size 0 {path}'. The server then restores the ID from its database.", damaged);
-        }
-    }
-}
-
-/// <summary>
-/// Restarts a part of the server when it fails, and logs the error. A restart loses nothing, because parts reconcile
-/// full sets; without it, the server would look healthy and do nothing.
-/// </summary>
-internal sealed partial class ServerComponentSupervisor(TimeProvider time, ILogger<ServerComponentSupervisor> log)
-{
-    /// <summary>Long enough not to fill the log.</summary>
-    public static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
-
-    /// <summary>Runs a part, with restarts, until it ends normally or is stopped.</summary>
-    public async Task KeepAsync(BackgroundService part, CancellationToken stopping)
-    {
-        while (!stopping.IsCancellationRequested)
-        {
-            try
-            {
-                await part.StartAsync(stopping);
-                await (part.ExecuteTask ?? Task.CompletedTask);
-                return;
-            }
-            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception failure)
-            {
-                LogFailed(part.GetType().Name, failure);
-                await Task.Delay(RestartDelay, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
-
-    [LoggerMessage(LogLevel.Error, "{Part} failed and will be restarted")]
-    private partial void LogFailed(string part, Exception failure);
-}
-
-/// <summary>Settings of a server. It opens only paths under the data directory, and the socket.</summary>
-/// <param name="Advertise">Address or name at which others reach this machine.</param>
-internal sealed record ServerSettings(
-    string DataDirectory,
-    string SocketPath,
-    EngineAddress Engine,
-    IPEndPoint ApiListen,
-    IPEndPoint TelemetryListen,
-    string Advertise,
-    string Name,
-    IPEndPoint? DnsListen,
-    int MeshPort)
-{
-    /// <summary>Protects the keys of secrets. Null: none was given, and the secrets are locked if they have one.</summary>
-    public string? SecretsPassphrase { get; init; }
-
-    public string StorePath => Path.Combine(DataDirectory, "state.db");
-
-    /// <summary>The address that workers and clients on other machines connect to.</summary>
-    public string ManagerAddress => $"https://{NetworkSubnetCalculator.JoinHostPort(Advertise, ApiListen.Port)}";
-
-    /// <summary>Null: the web UI is only at the API's address.</summary>
-    public IPEndPoint? UiListen { get; init; }
-
-    /// <summary>Further DNS names and IP addresses by which clients reach this server.</summary>
-    public IReadOnlyList<string> TlsSans { get; init; } = [];
-
-    public AcmeSettings Acme { get; init; } = new(AcmeSettings.LetsEncrypt);
-
-    public IngressListenerSettings Ingress { get; init; } = new(null, null);
-
-    public WorkerSettings Worker => new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort) { Ingress = Ingress };
-}
-
-/// <summary>Connects a server to the worker in the same process. Sends the same bytes as over HTTPS, but without the network.</summary>
-internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerClient
-{
-    public async Task<WorkerHelloResponse> HelloAsync(WorkerHello hello, CancellationToken ct) =>
-        Carried(await StoredAsync(manager.HelloAsync(Carried(hello), ct)));
-
-    public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, [EnumeratorCancellation] CancellationToken ct)
-    {
-        await foreach (var message in manager.ReceiveAsync(node, ct))
-            yield return Carried(message);
-    }
-
-    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => manager.ReportAsync(Carried(report), ct);
-
-    public async Task<HeartbeatResponse> HeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct) =>
-        Carried(await manager.HeartbeatAsync(node, Carried(heartbeat), ct));
-
-    public Task ReportAsync(NodeReport report, CancellationToken ct) => StoredAsync(ApplyReportAsync(report, ct));
-
-    public async Task<RegistryLogin?> LoginForAsync(NodeId node, string registryHost, CancellationToken ct) =>
-        await manager.LoginForAsync(node, registryHost, ct) is { } login ? Carried(login) : null;
-
-    public async Task<SecretValue?> SecretForAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct) =>
-        await manager.SecretForAsync(node, kind, name, version, ct) is { } value ? Carried(value) : null;
-
-    public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) => manager.OpenStreamAsync(node, streamId, ct);
-
-    public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) => manager.OpenImageStreamAsync(node, ct);
-
-    private async Task<bool> ApplyReportAsync(NodeReport report, CancellationToken ct)
-    {
-        await manager.ReportAsync(Carried(report), ct);
-        return true;
-    }
-
-    private static async Task<T> StoredAsync<T>(Task<T> call)
-    {
-        try
-        {
-            return await call;
-        }
-        catch (Manager.State.StoreUnavailableException failure)
-        {
-            throw new WorkerConnectionException(failure.Message, failure);
-        }
-    }
-
-    private static T Carried<T>(T message) => JsonWithoutDefaults.Read<T>(JsonWithoutDefaults.WriteBytes(message));
 }

@@ -1,7 +1,7 @@
+using Gantry.Cli.Output;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
-using Gantry.Output;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Session.Https;
 using Gantry.Worker.Tasks;
@@ -77,32 +77,4 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
 
     [LoggerMessage(LogLevel.Warning, "Could not tell the manager that this worker stops: {Reason}")]
     private static partial void LogStopNotAnnounced(ILogger log, string reason);
-}
-
-/// <summary>Held by a worker as long as it runs, so that no second process works on its data folder.</summary>
-internal static class WorkerSingleInstanceLock
-{
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
-
-    /// <param name="within">How long to wait for one that is just ending.</param>
-    /// <exception cref="CliException">Another process holds it.</exception>
-    public static async Task<IDisposable> TakeAsync(string folder, TimeSpan within, TimeProvider time, CancellationToken ct)
-    {
-        var since = time.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                return new FileStream(Path.Combine(folder, "worker.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            }
-            catch (IOException) when (time.GetElapsedTime(since) < within)
-            {
-                await Task.Delay(RetryAfter, time, ct);
-            }
-            catch (IOException held)
-            {
-                throw new CliException(ExitCode.Conflict, $"A worker that uses {folder} is already running.", "Stop the worker first, for example with 'systemctl stop gantry-worker'.", held);
-            }
-        }
-    }
 }

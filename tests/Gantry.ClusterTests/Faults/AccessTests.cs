@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
-using Gantry.Client;
+using Gantry.Cli.Client;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 

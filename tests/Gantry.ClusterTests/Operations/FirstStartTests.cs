@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using Gantry.Client;
+using Gantry.Cli.Client;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 

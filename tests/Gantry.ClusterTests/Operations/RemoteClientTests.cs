@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Gantry.Client;
+using Gantry.Cli.Client;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Api;
 
@@ -136,7 +136,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
 
         (await command.RunAsync(ct, create.Split(' '))).Expect(0);
 
-        (await command.RunAsync(ct, create.Split(' '))).Expect(Output.ExitCode.Conflict);
+        (await command.RunAsync(ct, create.Split(' '))).Expect(Cli.Output.ExitCode.Conflict);
         (await command.RunAsync(ct, update.Split(' '))).Expect(0);
     }
 

@@ -1,5 +1,5 @@
+using Gantry.Cli.Remote;
 using Gantry.DockerTests.Testing;
-using Gantry.Remote;
 
 namespace Gantry.ClusterTests.Packaging;
 

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using Deque.AxeCore.Commons;
-using Gantry.Commands;
-using Gantry.Output;
+using Gantry.Cli;
+using Gantry.Cli.Commands;
+using Gantry.Cli.Output;
 using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Testing;

@@ -1,4 +1,4 @@
-using Gantry.Client;
+using Gantry.Cli.Client;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Api;
 using Gantry.Model.Faults;

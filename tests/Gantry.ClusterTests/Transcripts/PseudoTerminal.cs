@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Gantry.Cli.Output;
 using Gantry.DockerTests.Testing;
-using Gantry.Output;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.ClusterTests.Transcripts;

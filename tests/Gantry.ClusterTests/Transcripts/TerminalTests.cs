@@ -1,7 +1,7 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
-using Gantry.Output;
 
 namespace Gantry.ClusterTests.Transcripts;
 

@@ -1,6 +1,6 @@
+using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Ingress;
-using Gantry.Output;
 
 namespace Gantry.Tests.Cli;
 

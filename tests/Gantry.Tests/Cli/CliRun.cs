@@ -1,6 +1,6 @@
 using System.Text;
-using Gantry.Commands;
-using Gantry.Output;
+using Gantry.Cli;
+using Gantry.Cli.Output;
 using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Cli;

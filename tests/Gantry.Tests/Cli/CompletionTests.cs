@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Gantry.Commands;
+using Gantry.Cli;
 using Gantry.Model.Api;
 
 namespace Gantry.Tests.Cli;

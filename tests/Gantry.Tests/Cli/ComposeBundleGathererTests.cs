@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Gantry.Client;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
 using Gantry.Compose;
-using Gantry.Output;
 
 namespace Gantry.Tests.Cli;
 

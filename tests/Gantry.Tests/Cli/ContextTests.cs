@@ -1,5 +1,5 @@
-using Gantry.Client;
-using Gantry.Output;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
 
 namespace Gantry.Tests.Cli;
 

@@ -1,4 +1,4 @@
-using Gantry.Client;
+using Gantry.Cli.Client;
 using Gantry.Compose;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;

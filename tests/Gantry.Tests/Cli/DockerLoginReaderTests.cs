@@ -1,5 +1,5 @@
 using System.Text;
-using Gantry.Client;
+using Gantry.Cli.Client;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Tests.Cli;

@@ -1,8 +1,8 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using Gantry.Cli.Output;
 using Gantry.Model.Api;
-using Gantry.Output;
 
 namespace Gantry.Tests.Cli;
 

@@ -1,8 +1,9 @@
 using System.CommandLine;
-using Gantry.Commands;
+using Gantry.Cli;
+using Gantry.Cli.Commands;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
-using Gantry.Tests.Manager.Api;
+using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Cli;

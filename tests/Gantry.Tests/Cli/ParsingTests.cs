@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Gantry.Commands;
+using Gantry.Cli.Commands.Tasks;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
 

@@ -1,5 +1,8 @@
 using System.CommandLine;
 using System.Text;
+using Gantry.Cli;
+using Gantry.Cli.Commands;
+using Gantry.Cli.Commands.Tasks;
 using Gantry.Commands;
 using Gantry.Tests.Testing;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using Gantry.Client;
-using Gantry.Output;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
 
 namespace Gantry.Tests.Cli;
 

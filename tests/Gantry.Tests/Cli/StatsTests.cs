@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
-using Gantry.Output;
 
 namespace Gantry.Tests.Cli;
 

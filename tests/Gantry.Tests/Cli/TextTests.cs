@@ -1,7 +1,7 @@
-using Gantry.Client;
-using Gantry.Commands;
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands;
+using Gantry.Cli.Output;
 using Gantry.Model.Api;
-using Gantry.Output;
 
 namespace Gantry.Tests.Cli;
 

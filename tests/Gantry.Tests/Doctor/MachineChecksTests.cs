@@ -1,5 +1,5 @@
+using Gantry.Cli.Output;
 using Gantry.Doctor;
-using Gantry.Output;
 
 namespace Gantry.Tests.Doctor;
 

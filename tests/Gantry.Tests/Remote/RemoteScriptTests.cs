@@ -1,5 +1,5 @@
+using Gantry.Cli.Remote;
 using Gantry.Model.Ids;
-using Gantry.Remote;
 
 namespace Gantry.Tests.Remote;
 

@@ -1,5 +1,5 @@
-using Gantry.Output;
-using Gantry.Remote;
+using Gantry.Cli.Output;
+using Gantry.Cli.Remote;
 
 namespace Gantry.Tests.Remote;
 

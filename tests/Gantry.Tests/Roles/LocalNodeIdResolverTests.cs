@@ -1,5 +1,5 @@
+using Gantry.Cli.Output;
 using Gantry.Manager.State;
-using Gantry.Output;
 using Gantry.Roles;
 using Gantry.Tests.Manager.State;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;

@@ -1,5 +1,5 @@
+using Gantry.Cli.Output;
 using Gantry.Model.Nodes;
-using Gantry.Output;
 using Gantry.Roles;
 using Gantry.Tests.WorkerLink;
 using Gantry.Worker.Docker;

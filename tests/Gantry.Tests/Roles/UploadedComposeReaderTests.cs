@@ -1,5 +1,4 @@
-using Gantry.Manager.Control;
-using Gantry.Roles;
+using Gantry.Manager.Features.Stacks;
 using Gantry.Tests.Compose;
 
 namespace Gantry.Tests.Roles;

@@ -1,9 +1,9 @@
-using Gantry.Manager.Api.Views;
-using Gantry.Manager.Control;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Planning;
+using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
-using Gantry.Manager.Volumes;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;

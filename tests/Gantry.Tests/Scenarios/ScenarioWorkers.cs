@@ -1,6 +1,6 @@
 using Gantry.Manager.Dispatch;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
-using Gantry.Manager.Volumes;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;

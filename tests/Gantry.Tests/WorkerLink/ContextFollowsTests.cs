@@ -1,4 +1,4 @@
-using Gantry.Client;
+using Gantry.Cli.Client;
 using Gantry.Tests.Cli;
 
 namespace Gantry.Tests.WorkerLink;

@@ -2,14 +2,17 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Gantry.Manager.Api;
-using Gantry.Manager.Api.OpenApi;
-using Gantry.Manager.Audit;
-using Gantry.Manager.Control;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Security;
+using Gantry.Manager.Features.Cluster;
+using Gantry.Manager.Features.Events;
+using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.Hosting;
+using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -190,7 +193,10 @@ internal sealed class LinkRig : IAsyncDisposable
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.Services.AddControlApi();
+        var system = new ServerRuntimeStatus("1.2.3", "memory", time.GetUtcNow(), () => null, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([]));
+        var keys = EncryptionKeyStore.In(_folder.FullName);
+        var api = new ControlApiDependencies(store, new WorkerStreamOpener(Sessions.OpenAsync, _ids), system, Authority, Sessions, Usages, () => Managers, time);
+        builder.Services.AddControlApi(api, _ids, keys, new DataKeyCipher(new byte[32]), []).AddSingleton(new EventIntegrityVerifier(store, EventSealSigner.Open(keys)));
         var shown = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(shown.Handshakes)));
         var app = builder.Build();
@@ -200,12 +206,8 @@ internal sealed class LinkRig : IAsyncDisposable
             return next(http);
         });
 
-        var streams = new WorkerStreamOpener(Sessions.OpenAsync, _ids);
-        var commands = ControlOperations.For(
-            store, _ids, time, new DataKeyCipher(new byte[32]), EncryptionKeyStore.In(_folder.FullName), streams, Authority, () => Managers, (_, _) => new ComposeReadOutcome.Invalid([]), []);
-        var system = new ServerRuntimeStatus("1.2.3", "memory", time.GetUtcNow(), () => null, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([]));
-        var callers = new RequestAuthenticator(_admin, commands.Credentials, new NodeAuthenticator(Authority, store, time));
-        app.MapControlApi(new ControlApiDependencies(store, commands, streams, system, Authority, Sessions, Usages, new EventIntegrityVerifier(store, EventSealSigner.Open(EncryptionKeyStore.In(_folder.FullName))), () => Managers, callers.Of, time));
+        var callers = new RequestAuthenticator(_admin, app.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(Authority, store, time));
+        app.MapControlApi(callers.Of);
         return app;
     }
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using SQLitePCL;
 
 namespace Gantry.Manager.State.Sqlite;
@@ -103,68 +102,4 @@ internal sealed class DatabaseConnection : IDisposable
             throw;
         }
     }
-}
-
-/// <summary>
-/// A prepared statement that is reused: bind, step, reset. Positions are 1-based for parameters and 0-based for
-/// columns, as in SQLite.
-/// </summary>
-internal sealed class Statement(DatabaseConnection database, sqlite3_stmt handle) : IDisposable
-{
-    public Statement Bind(int position, long value)
-    {
-        database.Check(raw.sqlite3_bind_int64(handle, position, value));
-        return this;
-    }
-
-    public Statement Bind(int position, ReadOnlySpan<byte> utf8)
-    {
-        // An empty span has a null address, which SQLite treats as NULL.
-        database.Check(utf8.IsEmpty ? raw.sqlite3_bind_text(handle, position, "") : raw.sqlite3_bind_text(handle, position, utf8));
-        return this;
-    }
-
-    /// <returns>True when there is a row to read.</returns>
-    public bool Step()
-    {
-        var code = raw.sqlite3_step(handle);
-        database.Check(code);
-        return code == raw.SQLITE_ROW;
-    }
-
-    /// <summary>Runs the statement to its end and resets it for the next values, even after a failure.</summary>
-    public void Run()
-    {
-        try
-        {
-            while (Step())
-            {
-            }
-        }
-        finally
-        {
-            // Returns the error of the step again, which was already thrown.
-            _ = raw.sqlite3_reset(handle);
-        }
-    }
-
-    public long Number(int column) => raw.sqlite3_column_int64(handle, column);
-
-    /// <summary>Valid until the next step.</summary>
-    public ReadOnlySpan<byte> Bytes(int column) => raw.sqlite3_column_blob(handle, column);
-
-    public string Text(int column) => Encoding.UTF8.GetString(Bytes(column));
-
-    public void Dispose() => handle.Dispose();
-}
-
-/// <summary>An SQLite error. Never leaves this folder: the backend translates it into a store error.</summary>
-/// <param name="code">Extended result code.</param>
-internal sealed class SqliteException(int code, string message) : Exception($"{message} (SQLite code {code})")
-{
-    public int Code => code & 0xFF;
-
-    public bool IsFull => Code == raw.SQLITE_FULL;
-
-    public bool IsBusy => Code is raw.SQLITE_BUSY or raw.SQLITE_LOCKED;
 }

@@ -1,8 +1,4 @@
-using System.Buffers.Binary;
-using System.Numerics;
 using System.Text;
-using Gantry.Model.Events;
-using Gantry.Model.Wire;
 
 namespace Gantry.Manager.State.Sqlite;
 
@@ -60,24 +56,6 @@ internal static class StoreLoader
     }
 }
 
-/// <summary>Rows of the event table, as <c>revision, at, count, checksum, value</c>.</summary>
-internal static class EventBatchRowMapper
-{
-    public const string Columns = "revision, at, count, checksum, value";
-
-    public static bool IsSound(Statement row) =>
-        RowChecksum.Of(row.Number(0), row.Number(1), BitConverter.GetBytes(row.Number(2)), row.Bytes(4)) == row.Number(3);
-
-    public static void Bind(Statement insert, EventBatch batch)
-    {
-        var value = JsonWithoutDefaults.WriteBytes(batch);
-        var newest = batch.Events.Max(e => e.At).ToUnixTimeMilliseconds();
-        long count = batch.Events.Count;
-        insert.Bind(1, batch.Revision).Bind(2, newest).Bind(3, count)
-            .Bind(4, RowChecksum.Of(batch.Revision, newest, BitConverter.GetBytes(count), value)).Bind(5, value);
-    }
-}
-
 /// <summary>Identifies a row among those of its kind, as UTF-8: its place and its key.</summary>
 internal readonly ref struct SqliteRowKey(ReadOnlySpan<byte> whole, int placeLength)
 {
@@ -98,30 +76,5 @@ internal readonly ref struct SqliteRowKey(ReadOnlySpan<byte> whole, int placeLen
         buffer[placeLength] = (byte)'/';
         var keyLength = Encoding.UTF8.GetBytes(key, buffer[(placeLength + 1)..]);
         return new SqliteRowKey(buffer[..(placeLength + 1 + keyLength)], placeLength);
-    }
-}
-
-/// <summary>
-/// CRC-32C over a row. SQLite checks the structure of its pages, not their content: a flipped bit in a replica count
-/// would otherwise be served as if somebody had written it.
-/// </summary>
-internal static class RowChecksum
-{
-    public static long Of(long first, long second, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
-    {
-        var crc = BitOperations.Crc32C(BitOperations.Crc32C(~0u, (ulong)first), (ulong)second);
-
-        // The length detects characters that moved between key and value.
-        crc = BitOperations.Crc32C(crc, (ulong)key.Length);
-        return ~Add(Add(crc, key), value);
-    }
-
-    private static uint Add(uint crc, ReadOnlySpan<byte> bytes)
-    {
-        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-        foreach (var b in bytes)
-            crc = BitOperations.Crc32C(crc, b);
-        return crc;
     }
 }

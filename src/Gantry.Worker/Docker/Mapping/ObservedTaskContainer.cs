@@ -102,14 +102,3 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
     // The engine writes the year 1 for "never".
     private static DateTimeOffset? Moment(DateTimeOffset moment) => moment.Year == 1 ? null : moment;
 }
-
-/// <summary>The state of a container, reduced to what matters for a task.</summary>
-internal enum ContainerPhase
-{
-    /// <summary>Created but never started, or the start failed.</summary>
-    Created,
-    Running,
-
-    /// <summary>Its process has ended.</summary>
-    Exited,
-}

@@ -51,33 +51,6 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
     private sealed record HostReading(CpuTimes Cpu, IReadOnlyDictionary<string, IoCounters> Io, long At);
 }
 
-/// <summary>Reads the machine's size and load from <c>/proc</c>.</summary>
-/// <param name="procFolder"><c>/proc</c>, or a test folder.</param>
-internal sealed class HostUsageReader(string procFolder)
-{
-    public HostCapacity ReadFacts() => new(
-        // Not Environment.ProcessorCount, which is the number of CPUs that this process may use.
-        File.ReadLines(PathOf("stat")).Count(line => line.StartsWith("cpu", StringComparison.Ordinal) && char.IsDigit(line[3])),
-        MemoryBytes("MemTotal:"));
-
-    public CpuTimes ReadCpuTimes() => CpuTimes.Parse(File.ReadLines(PathOf("stat")).First());
-
-    /// <param name="earlier">Null gives no busy share.</param>
-    public HostResourceUsage Read(CpuTimes now, CpuTimes? earlier) => new(
-        earlier is { } before ? now.BusyShareSince(before) : null,
-        double.Parse(File.ReadAllText(PathOf("loadavg")).Split(' ')[0], CultureInfo.InvariantCulture),
-        MemoryBytes("MemAvailable:"));
-
-    private long MemoryBytes(string field)
-    {
-        var line = File.ReadLines(PathOf("meminfo")).FirstOrDefault(l => l.StartsWith(field, StringComparison.Ordinal))
-            ?? throw new FormatException($"/proc/meminfo does not contain '{field}'. Gantry needs Linux 3.14 or newer.");
-        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * 1024;
-    }
-
-    private string PathOf(string file) => Path.Combine(procFolder, file);
-}
-
 /// <summary>Current load of the machine.</summary>
 /// <param name="CpuBusyShare">0 to 1, over all CPUs since the previous sample; null in the first one.</param>
 /// <param name="LoadOneMinute">The kernel's own load average.</param>
@@ -87,9 +60,6 @@ internal sealed record HostResourceUsage(double? CpuBusyShare, double LoadOneMin
     /// <summary>Null in the first sample.</summary>
     public IoRates? Io { get; init; }
 }
-
-/// <summary>Hardware facts that do not change while the machine runs.</summary>
-internal sealed record HostCapacity(int Cpus, long MemoryBytes);
 
 /// <summary>Total clock ticks of all CPUs since the machine started.</summary>
 internal readonly record struct CpuTimes(long Busy, long Idle)
@@ -114,27 +84,5 @@ internal readonly record struct CpuTimes(long Busy, long Idle)
         var (busy, idle) = (Busy - earlier.Busy, Idle - earlier.Idle);
         // iowait may decrease (proc(5)), and a share outside 0 to 1 would distort every comparison.
         return busy + idle > 0 ? Math.Clamp((double)busy / (busy + idle), 0, 1) : null;
-    }
-}
-
-/// <summary>Measures how full a disk is.</summary>
-internal static class HostDiskUsageReader
-{
-    /// <param name="folder">Any folder on the disk.</param>
-    public static long UsedBytes(string folder)
-    {
-        var disk = new DriveInfo(folder);
-        return disk.TotalSize - disk.TotalFreeSpace;
-    }
-
-    /// <param name="folder">Any folder on the disk. Null, or a folder that does not exist (an engine elsewhere), gives null.</param>
-    /// <returns>0 to 1, of the space available to users other than root.</returns>
-    public static double? UsedShare(string? folder)
-    {
-        if (folder is null || !Directory.Exists(folder))
-            return null;
-        var disk = new DriveInfo(folder);
-        var used = disk.TotalSize - disk.TotalFreeSpace;
-        return used + disk.AvailableFreeSpace > 0 ? (double)used / (used + disk.AvailableFreeSpace) : null;
     }
 }

@@ -71,24 +71,6 @@ internal sealed record EngineInfo
     public IReadOnlyList<EngineGenericResource> GenericResources { get; init => field = value ?? []; } = [];
 }
 
-internal sealed record EngineVersion
-{
-    /// <summary>The engine's version, such as <c>20.10.24</c>.</summary>
-    public required string Version { get; init; }
-
-    /// <summary>The newest API version that it supports.</summary>
-    public required string ApiVersion { get; init; }
-
-    [JsonPropertyName("MinAPIVersion")]
-    public string? OldestApiVersion { get; init; }
-
-    public string? Os { get; init; }
-
-    public string? Arch { get; init; }
-
-    public string? KernelVersion { get; init; }
-}
-
 /// <summary>Drivers that the engine has, by kind.</summary>
 internal sealed record EnginePlugins(
     IReadOnlyList<string>? Volume,

@@ -147,34 +147,13 @@ internal sealed record HostConfig
 
 internal sealed record DeviceMapping(string PathOnHost, string PathInContainer, string CgroupPermissions);
 
-/// <summary>Devices by driver, such as GPUs.</summary>
-internal sealed record DeviceRequest
-{
-    public string? Driver { get; init; }
-
-    /// <summary>-1 means all.</summary>
-    public int? Count { get; init; }
-
-    [JsonPropertyName("DeviceIDs")]
-    public IReadOnlyList<string>? DeviceIds { get; init; }
-
-    /// <summary>Alternative sets of capabilities; all of one set are required, such as <c>[["gpu", "compute"]]</c>.</summary>
-    public IReadOnlyList<IReadOnlyList<string>>? Capabilities { get; init; }
-
-    public IReadOnlyDictionary<string, string>? Options { get; init; }
-}
-
 internal sealed record LogConfig(string Type, IReadOnlyDictionary<string, string>? Config = null);
 
 /// <param name="HostIp">Empty means every address.</param>
 /// <param name="HostPort">One port, or empty for any free one.</param>
 internal sealed record PortBinding(string? HostIp, string? HostPort);
 
-internal sealed record RestartPolicy(string Name, int MaximumRetryCount = 0);
-
 /// <param name="Rate">Bytes or operations per second.</param>
 internal sealed record ThrottleDevice(string Path, long Rate);
-
-internal sealed record Ulimit(string Name, long Soft, long Hard);
 
 internal sealed record WeightDevice(string Path, int Weight);

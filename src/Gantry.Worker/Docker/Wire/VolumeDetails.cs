@@ -29,15 +29,6 @@ internal sealed record VolumeDetails
     } = new Dictionary<string, string>();
 }
 
-internal sealed record CreateVolumeRequest(string Name)
-{
-    public string? Driver { get; init; }
-
-    public IReadOnlyDictionary<string, string>? DriverOpts { get; init; }
-
-    public IReadOnlyDictionary<string, string>? Labels { get; init; }
-}
-
 internal sealed record VolumeList(IReadOnlyList<VolumeDetails>? Volumes);
 
 /// <summary>The part about volumes of the engine's disk usage.</summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using Gantry.Model.Ids;
 using Gantry.Model.Wire;
 using Microsoft.Extensions.Hosting;
@@ -129,14 +128,4 @@ internal sealed partial class MeshReconciler(
 
     [LoggerMessage(LogLevel.Error, "Could not connect to other nodes: {Reason}")]
     private partial void LogFailed(string reason);
-}
-
-/// <summary>A plan that is in the kernel.</summary>
-/// <param name="Interface">Name of the interface that leads to the other nodes.</param>
-internal sealed record AppliedMeshConfig(MeshConfig Plan, string Interface)
-{
-    private readonly IReadOnlyList<IPNetwork> _ranges = [.. Plan.Others.SelectMany(MeshConfig.AllRangesOf).Select(n => IPNetwork.Parse(n))];
-
-    /// <summary>Whether a container with this address runs on another node that can be reached.</summary>
-    public bool Reaches(IPAddress address) => _ranges.Any(r => r.Contains(address));
 }

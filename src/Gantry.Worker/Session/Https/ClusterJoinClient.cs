@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Gantry.Model.Certificates;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 
@@ -57,30 +56,5 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
         var wanted = Convert.FromHexString(fingerprint);
         return shown.FirstOrDefault(c => CryptographicOperations.FixedTimeEquals(SHA256.HashData(c.RawData), wanted))
             ?? throw new WorkerConnectionException($"The CA of the manager at {manager} does not match the join token: the manager belongs to another cluster, its CA was rotated after the token was created, or someone is intercepting the connection. Nothing secret was sent. Check the address, and create a new token on the manager (gantry node token create).") { IsRefused = true };
-    }
-}
-
-/// <summary>Verifies a manager's certificate: only the cluster's CA is trusted.</summary>
-internal static class ManagerCertificateValidator
-{
-    private static readonly Oid ServerUse = new("1.3.6.1.5.5.7.3.1");
-
-    /// <summary>
-    /// TLS options for one connection. The name in the certificate is not checked: the CA signs only managers for this
-    /// use, and workers may connect to an address that the manager does not know (NAT, a name in front of several).
-    /// </summary>
-    /// <param name="own">The node's certificate; null if it has none yet.</param>
-    public static SslClientAuthenticationOptions Options(X509Certificate2Collection authorities, X509Certificate2? own) => new()
-    {
-        ClientCertificateContext = own is null ? null : SslStreamCertificateContext.Create(own, null, offline: true),
-        CertificateChainPolicy = Policy(authorities),
-        RemoteCertificateValidationCallback = static (_, _, _, errors) => (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
-    };
-
-    private static X509ChainPolicy Policy(X509Certificate2Collection authorities)
-    {
-        var policy = ClusterCertificateValidator.PolicyOf(authorities);
-        policy.ApplicationPolicy.Add(ServerUse);
-        return policy;
     }
 }

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gantry.Compose;
 using Gantry.Model.Api;
-using Gantry.Tests.Manager.Api;
+using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Compose.Conformance;
 

@@ -1,0 +1,205 @@
+using System.Net.ServerSentEvents;
+using System.Net.WebSockets;
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Gantry.Cli.Output;
+using Gantry.Model.Users;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>Client of the control API. Each call uses its own connection, to the first server that responds.</summary>
+internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time)
+{
+    public const string ExecProtocol = "gantry.exec.v1";
+
+    private const string EventStream = "text/event-stream";
+
+    // Long enough for a server with slow fsync; streams have no timeout.
+    private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
+
+    public ApiClientConfiguration Target => target;
+
+    /// <summary>Sends a call and reads the complete response.</summary>
+    /// <exception cref="CliException">The server cannot be reached or returned an error.</exception>
+    public Task<T> CallAsync<T>(ApiRequest call, JsonTypeInfo<T> type, CancellationToken ct)
+        where T : class =>
+        InTimeAsync(call, (answer, token) => ReadAsync(answer.Body, type, token), ct);
+
+    /// <summary>Reads the complete response as raw bytes: JSON that is only printed need not be parsed.</summary>
+    public Task<ReadOnlyMemory<byte>> GetBytesAsync(string path, CancellationToken ct) =>
+        InTimeAsync(ApiRequest.Get(path), static (answer, token) => ReadAllAsync(answer.Body, token), ct);
+
+    public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct)
+        where T : class =>
+        CallAsync(ApiRequest.Get(path), type, ct);
+
+    /// <summary>Like <see cref="GetAsync{T}(string, JsonTypeInfo{T}, CancellationToken)"/>, for what takes longer than other calls.</summary>
+    public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, TimeSpan deadline, CancellationToken ct)
+        where T : class =>
+        InTimeAsync(ApiRequest.Get(path), (answer, token) => ReadAsync(answer.Body, type, token), ct, deadline);
+
+    /// <summary>Sends a call and ignores the response body.</summary>
+    public Task SendAsync(ApiRequest call, CancellationToken ct) => InTimeAsync(call, static (_, _) => Task.FromResult(true), ct);
+
+    /// <summary>Sends a call and returns the successful response with its body unread.</summary>
+    public async Task<HttpExchange> OpenAsync(ApiRequest call, CancellationToken ct)
+    {
+        var (address, stream) = await new ServerConnector(target, time).OpenAsync(ct);
+        using var request = CreateRequest(call, address);
+        HttpExchange? answer = null;
+        try
+        {
+            answer = await Guarded(call, HttpExchange.SendAsync(stream, request, ct));
+            if (!answer.Response.IsSuccessStatusCode && answer.Status != 101)
+                throw await Guarded(call, ApiProblemTranslator.ReadAsync(answer, address, ct));
+            return answer;
+        }
+        catch
+        {
+            if (answer is not null)
+                await answer.DisposeAsync();
+            await stream.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Reads server-sent events until the server ends the stream.</summary>
+    /// <exception cref="IOException">The connection broke: resume after the last id.</exception>
+    public async IAsyncEnumerable<SseItem<string>> EventsAsync(
+        string path, string? afterId, [EnumeratorCancellation] CancellationToken ct)
+    {
+        List<(string, string)> headers = [("Accept", EventStream)];
+        if (afterId is not null)
+            headers.Add(("Last-Event-ID", afterId));
+        await using var answer = await OpenAsync(ApiRequest.Get(path) with { Headers = headers }, ct);
+        if (!answer.ContentType.StartsWith(EventStream, StringComparison.OrdinalIgnoreCase))
+            throw CliException.OfStranger($"{target} did not return {path} as an event stream.");
+        await foreach (var item in SseParser.Create(answer.Body).EnumerateAsync(ct))
+            yield return item;
+    }
+
+    /// <summary>Reads one JSON object per line until the server ends the stream.</summary>
+    public async IAsyncEnumerable<T> LinesAsync<T>(
+        string path, JsonTypeInfo<T> type, [EnumeratorCancellation] CancellationToken ct)
+        where T : class
+    {
+        var call = ApiRequest.Get(path);
+        await using var answer = await OpenAsync(call, ct);
+        using var reader = new StreamReader(answer.Body, Encoding.UTF8);
+        while (await Guarded(call, reader.ReadLineAsync(ct).AsTask()) is { } line)
+        {
+            if (line.Length > 0 && JsonSerializer.Deserialize(line, type) is { } item)
+                yield return item;
+        }
+    }
+
+    public async Task<WebSocket> ConnectWebSocketAsync(string path, string protocol, CancellationToken ct)
+    {
+        var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(16));
+        var answer = await OpenAsync(ApiRequest.Get(path) with
+        {
+            Headers =
+            [
+                ("Connection", "Upgrade"), ("Upgrade", "websocket"), ("Sec-WebSocket-Version", "13"),
+                ("Sec-WebSocket-Key", key), ("Sec-WebSocket-Protocol", protocol),
+            ],
+        }, ct);
+        if (answer.Status != 101 || !answer.Response.Headers.Contains("Sec-WebSocket-Accept"))
+        {
+            await answer.DisposeAsync();
+            throw CliException.OfStranger($"{target} did not open {path} as a WebSocket.");
+        }
+
+        return WebSocket.CreateFromStream(answer.Body, new WebSocketCreationOptions
+        {
+            IsServer = false,
+            SubProtocol = protocol,
+            KeepAliveInterval = TimeSpan.FromSeconds(20),
+        });
+    }
+
+    private async Task<T> InTimeAsync<T>(ApiRequest call, Func<HttpExchange, CancellationToken, Task<T>> read, CancellationToken ct, TimeSpan? longer = null)
+    {
+        var deadline = longer ?? CallDeadline;
+        try
+        {
+            return await TimeoutRunner.WithinAsync(deadline, time, ReadWholeAsync, ct);
+        }
+        catch (TimeoutException)
+        {
+            throw Late(call, deadline);
+        }
+        catch (OperationCanceledException e) when (ct.IsCancellationRequested && !call.OnlyReads)
+        {
+            throw new CliException(
+                ExitCode.Interrupted, "Interrupted before the server responded. The change may or may not have been applied.", "Run gantry events to see whether the change was applied.", e);
+        }
+
+        async Task<T> ReadWholeAsync(CancellationToken token)
+        {
+            await using var answer = await OpenAsync(call, token);
+            return await Guarded(call, read(answer, token));
+        }
+    }
+
+    private static async Task<ReadOnlyMemory<byte>> ReadAllAsync(Stream body, CancellationToken ct)
+    {
+        using var bytes = new MemoryStream();
+        await body.CopyToAsync(bytes, ct);
+        return bytes.ToArray();
+    }
+
+    private static async Task<T> ReadAsync<T>(Stream body, JsonTypeInfo<T> type, CancellationToken ct)
+        where T : class
+    {
+        try
+        {
+            return await JsonSerializer.DeserializeAsync(body, type, ct)
+                ?? throw CliException.OfStranger("The server sent an empty response where a body was expected.");
+        }
+        catch (JsonException e)
+        {
+            throw CliException.OfStranger($"Cannot read the server's response: {e.Message}", e);
+        }
+    }
+
+    private string AuthorizationOf(string token, ApiRequest call) =>
+        EncodedCredential.TryParse(token, out var key) && key.Kind == CredentialKind.AccessKey
+            ? $"{RequestSignature.Sign(key, call.Method, call.Path, call.Body ?? [], time.GetUtcNow())}"
+            : $"Bearer {token}";
+
+    private HttpRequestMessage CreateRequest(ApiRequest call, ApiAddress address)
+    {
+        var request = HttpExchange.CreateRequest(call.Method, address is ApiAddress.Https https ? https.Authority : "localhost", call.Path);
+        request.Headers.TryAddWithoutValidation("User-Agent", $"gantry/{ProductVersion.Text}");
+        if (target.Token is { } token && (address is ApiAddress.Https || target.IsTokenFromEnvironment))
+            request.Headers.TryAddWithoutValidation("Authorization", AuthorizationOf(token, call));
+        if (call.Body is { } body)
+            request.Content = new ByteArrayContent(body) { Headers = { ContentType = new("application/json") } };
+        foreach (var (name, value) in call.Headers ?? [])
+            request.Headers.TryAddWithoutValidation(name, value);
+        return request;
+    }
+
+    private CliException Late(ApiRequest call, TimeSpan deadline) =>
+        new(ExitCode.Unreachable, $"{target} did not respond within {deadline.TotalSeconds:0} s.", HintFor(call));
+
+    private static string HintFor(ApiRequest call) => call.OnlyReads
+        ? "Check the connection with gantry doctor, then retry."
+        : "The change may or may not have been applied, so check before you retry. Run gantry doctor to check the connection to the server.";
+
+    private async Task<T> Guarded<T>(ApiRequest call, Task<T> reading)
+    {
+        try
+        {
+            return await reading;
+        }
+        catch (IOException e)
+        {
+            throw new CliException(ExitCode.Unreachable, $"Connection to {target} lost: {e.Message.TrimEnd('.')}.", HintFor(call), e);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+using System.Text.Json;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>Converts errors of the control API to the command line's messages and exit codes.</summary>
+internal static class ApiProblemTranslator
+{
+    private const int MaxProblemLength = 1024 * 1024;
+
+    public static async Task<CliException> ReadAsync(HttpExchange answer, ApiAddress address, CancellationToken ct)
+    {
+        if (answer.ContentType.StartsWith("application/problem+json", StringComparison.OrdinalIgnoreCase))
+        {
+            try
+            {
+                var problem = await JsonSerializer.DeserializeAsync(
+                    new LengthLimitedStream(answer.Body, MaxProblemLength), ApiJsonContext.Default.ApiProblem, ct);
+                if (problem is not null)
+                    return Of(problem);
+            }
+            catch (JsonException)
+            {
+                // Reported below by its status code: it may come from a proxy.
+            }
+        }
+
+        return new CliException(
+            ExitCodeOf(code: null, answer.Status),
+            $"{address} returned status {answer.Status} without an error message.",
+            "Check that this is a Gantry server with the same version as this client: gantry version");
+    }
+
+    public static CliException Of(ApiProblem problem) =>
+        new(ExitCodeOf(problem.Code, problem.Status), problem.Detail, HintFor(problem))
+        {
+            Details = [.. (problem.Problems ?? []).SelectMany(p => p.TrimEnd('\n').Split('\n'))],
+            Code = problem.Code,
+        };
+
+    private static int ExitCodeOf(string? code, int status) => code switch
+    {
+        "usage_error" => ExitCode.Usage,
+        "invalid_compose" => ExitCode.Validation,
+        "logs_gone" => ExitCode.NotFound,
+        "refused" or "invalid_request" or "revision_gone" => ExitCode.Error,
+        "engine_unavailable" or "worker_unreachable" or "store_unavailable" or "secrets_locked" => ExitCode.Error,
+        _ => status switch
+        {
+            401 or 403 => ExitCode.Unauthorised,
+            404 => ExitCode.NotFound,
+            409 or 412 => ExitCode.Conflict,
+            502 or 503 or 504 => ExitCode.Unreachable,
+            _ => ExitCode.Error,
+        },
+    };
+
+    private static string? HintFor(ApiProblem problem) => problem.Code switch
+    {
+        "unauthorized" => "Log in again with gantry login. If GANTRY_TOKEN is set, that token is used instead of the login.",
+
+        // A message that names a command has said what to do.
+        "precondition_failed" when !problem.Detail.Contains("'gantry ", StringComparison.Ordinal) =>
+            "Someone else has made a change in the meantime. Review the plan, then retry.",
+        "engine_unavailable" => "Run gantry doctor to see what is wrong with Docker.",
+        _ => null,
+    };
+}

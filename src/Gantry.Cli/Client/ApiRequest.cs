@@ -1,0 +1,29 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Gantry.Cli.Client;
+
+/// <param name="Path">Absolute and already escaped, including the query.</param>
+internal sealed record ApiRequest(string Method, string Path, byte[]? Body = null)
+{
+    /// <summary>Additional headers; null for none.</summary>
+    public IReadOnlyList<(string Name, string Value)>? Headers { get; init; }
+
+    /// <summary>The call changes nothing and can be retried safely.</summary>
+    public bool OnlyReads => Method == "GET" || Path.Contains("dryRun=true", StringComparison.Ordinal);
+
+    public static ApiRequest Get(string path) => new("GET", path);
+
+    public static ApiRequest Post(string path) => new("POST", path, []);
+
+    public static ApiRequest Post<T>(string path, T body, JsonTypeInfo<T> type) =>
+        new("POST", path, JsonSerializer.SerializeToUtf8Bytes(body, type));
+
+    public static ApiRequest Put<T>(string path, T body, JsonTypeInfo<T> type) =>
+        new("PUT", path, JsonSerializer.SerializeToUtf8Bytes(body, type));
+
+    public static ApiRequest Delete(string path) => new("DELETE", path);
+
+    /// <summary>Returns a PUT that fails if the object exists already or, for false, if it does not exist yet.</summary>
+    public ApiRequest Expect(bool isNew) => this with { Headers = [.. Headers ?? [], (isNew ? "If-None-Match" : "If-Match", "*")] };
+}

@@ -1,0 +1,78 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>Where a backup is kept: a file, <c>s3://BUCKET/KEY</c>, or <c>-</c> for the standard streams.</summary>
+/// <param name="endpoint">URL of the S3 server; null: the default.</param>
+internal sealed class BackupLocation(string place, string? endpoint, CliEnvironment environment)
+{
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    private bool IsStandardStream => place == "-";
+
+    private bool IsS3 => place.StartsWith(S3BackupClient.Scheme, StringComparison.Ordinal);
+
+    public override string ToString() => IsStandardStream ? "standard output" : place;
+
+    /// <summary>Writes a backup. An earlier file of that name is replaced only when the new one is complete.</summary>
+    /// <exception cref="CliException">The place cannot be written.</exception>
+    public async Task WriteAsync(Func<Stream, Task> write, CancellationToken ct)
+    {
+        if (IsStandardStream)
+        {
+            if (environment.OutIsTerminal)
+                throw CliException.Usage("A backup cannot be written to a terminal.", "Specify a file, or redirect the output.");
+            await write(environment.OutBytes);
+            return;
+        }
+
+        if (IsS3)
+        {
+            using var storage = new S3BackupClient(place, endpoint, environment.Variable);
+            await storage.WriteAsync(write, ct);
+            return;
+        }
+
+        await WriteFileAsync(write, ct);
+    }
+
+    /// <summary>Opens a backup. A file is checked first; the others are checked by the node that receives them.</summary>
+    /// <exception cref="CliException">There is none, or it is damaged.</exception>
+    public async Task<Stream> OpenAsync(CancellationToken ct)
+    {
+        if (IsStandardStream)
+            return environment.In;
+        if (IsS3)
+            return await new S3BackupClient(place, endpoint, environment.Variable).OpenAsync(ct);
+        FileStream? file = null;
+        try
+        {
+            file = new FileStream(place, new FileStreamOptions { Options = FileOptions.SequentialScan });
+            if (!file.CanSeek)
+                return file;
+            await VolumeArchiveChecksum.VerifyAsync(file, Stream.Null, ct);
+            file.Position = 0;
+            return file;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            if (file is not null)
+                await file.DisposeAsync();
+            var isBad = failure is InvalidDataException;
+            throw new CliException(isBad ? ExitCode.Error : ExitCode.NotFound, $"Cannot restore from {place}: {failure.Message}", isBad ? "Nothing was changed." : null, failure);
+        }
+    }
+
+    private async Task WriteFileAsync(Func<Stream, Task> write, CancellationToken ct)
+    {
+        try
+        {
+            await OutputFile.WriteAsync(place, OwnerOnly, write, ct);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Error, $"Cannot write {place}: {failure.Message}", cause: failure);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Gantry.Model.Certificates;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>
+/// Detects that the cluster's CA was replaced: the server's certificate is from a new CA, cross-signed by the known
+/// one. The connection is trusted, so the new CA is fetched over it and saved for the time when the old one no longer
+/// vouches for it.
+/// </summary>
+internal static class CaReplacementDetector
+{
+    private const int LongestAuthorities = 64 * 1024;
+
+    /// <param name="pem">The known CAs.</param>
+    public static bool IsOfAnother(X509Certificate2 server, string pem)
+    {
+        if (IssuerKeyOf(server) is not { } issuer)
+            return false;
+        var known = new X509Certificate2Collection();
+        known.ImportFromPem(pem);
+        return known.All(authority => KeyOf(authority) is { } key && !key.AsSpan().SequenceEqual(issuer.Span));
+    }
+
+    /// <param name="connection">A separate connection to the same server, verified in the same way.</param>
+    /// <returns>The CA of the server's certificate, PEM. Null if the server did not return it; the next command asks again.</returns>
+    public static async Task<string?> FindAsync(Stream connection, string host, X509Certificate2 server, CancellationToken ct)
+    {
+        try
+        {
+            using var request = HttpExchange.CreateRequest("GET", host, "/v1/link/authority");
+            await using var answer = await HttpExchange.SendAsync(connection, request, ct);
+            var bytes = new byte[LongestAuthorities];
+            var length = await answer.Body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
+            var shown = new X509Certificate2Collection();
+            if (answer.Response.IsSuccessStatusCode)
+                shown.ImportFromPem(Encoding.ASCII.GetString(bytes, 0, length));
+            return shown.FirstOrDefault(authority => HasSigned(authority, server))?.ExportCertificatePem();
+        }
+        catch (Exception unheard) when (unheard is IOException or CryptographicException)
+        {
+            return null;
+        }
+    }
+
+    private static bool HasSigned(X509Certificate2 authority, X509Certificate2 server)
+    {
+        using var chain = new X509Chain { ChainPolicy = ClusterCertificateValidator.PolicyOf([authority]) };
+        return chain.Build(server);
+    }
+
+    private static ReadOnlyMemory<byte>? IssuerKeyOf(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier;
+
+    private static byte[]? KeyOf(X509Certificate2 authority) =>
+        authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes.ToArray();
+}

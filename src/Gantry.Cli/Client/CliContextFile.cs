@@ -1,0 +1,67 @@
+using System.Text;
+using Gantry.Cli.Output;
+using Gantry.Model.Files;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>
+/// The command line's settings file: <c>GANTRY_CONFIG</c>, else <c>gantry/config.yaml</c> in the user's configuration
+/// folder. It contains tokens, so it has mode 0600 and is replaced atomically.
+/// </summary>
+internal sealed class CliContextFile(string path)
+{
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
+    public string Path => path;
+
+    public static CliContextFile Of(Func<string, string?> variable)
+    {
+        if (variable("GANTRY_CONFIG") is { Length: > 0 } named)
+            return new CliContextFile(named);
+        var folder = variable("XDG_CONFIG_HOME") is { Length: > 0 } configured
+            ? configured
+            : System.IO.Path.Combine(variable("HOME") ?? "/", ".config");
+        return new CliContextFile(System.IO.Path.Combine(folder, "gantry", "config.yaml"));
+    }
+
+    /// <returns>Empty if there is no file.</returns>
+    /// <exception cref="CliException">The file cannot be read or has an invalid line.</exception>
+    public CliContextFileContent Load()
+    {
+        try
+        {
+            return CliContextFileSerializer.Parse(File.ReadAllText(path), path);
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return CliContextFileContent.Empty;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Error, $"Cannot read the context file {path}: {e.Message}", "Make the file readable for this user, or set GANTRY_CONFIG to another file.", e);
+        }
+    }
+
+    public void Save(CliContextFileContent contexts)
+    {
+        try
+        {
+            if (System.IO.Path.GetDirectoryName(path) is { Length: > 0 } folder && !Directory.Exists(folder))
+                Directory.CreateDirectory(folder, OwnerOnly);
+
+            var content = Encoding.UTF8.GetBytes(CliContextFileSerializer.Write(contexts));
+            if (OutputFile.FindReplaceable(path) is { } target)
+            {
+                DurableFile.Write(target, content);
+                return;
+            }
+
+            using var stream = OutputFile.Open(path, FileMode.Create, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            stream.Write(content);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Error, $"Cannot write the context file {path}: {e.Message}", "Make the file and its directory writable for this user, or set GANTRY_CONFIG to another file.", e);
+        }
+    }
+}

@@ -1,0 +1,16 @@
+namespace Gantry.Cli.Client;
+
+/// <summary>A named server in the context file, with its credentials.</summary>
+/// <param name="Addresses">As typed; tried in this order.</param>
+/// <param name="CertificateAuthority">PEM.</param>
+internal sealed record CliContextFileEntry(
+    string Name,
+    IReadOnlyList<string> Addresses,
+    string? Token = null,
+    string? CertificateAuthority = null)
+{
+    public ApiClientConfiguration ToTarget() => new([.. Addresses.Select(ApiAddress.Parse)], Token, CertificateAuthority);
+
+    // Without the token: a record would print all its members.
+    public override string ToString() => $"context {Name}";
+}

@@ -1,0 +1,172 @@
+using System.Text;
+using Gantry.Cli.Output;
+using Gantry.Compose;
+using Gantry.Compose.Interpolation;
+using Gantry.Compose.Merging;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>Reads compose files and everything that they need from this machine, so that the server opens no local paths.</summary>
+internal sealed class ComposeBundleGatherer(CliEnvironment environment)
+{
+    private const string ProjectNameVariable = "COMPOSE_PROJECT_NAME";
+    private const string ProfilesVariable = "COMPOSE_PROFILES";
+    private const string FilesVariable = "COMPOSE_FILE";
+    private const string SeparatorVariable = "COMPOSE_PATH_SEPARATOR";
+    private const string EnvFilesVariable = "COMPOSE_ENV_FILES";
+    private const string NoEnvFileVariable = "COMPOSE_DISABLE_ENV_FILE";
+
+    private readonly Dictionary<string, string> _dotenv = new(StringComparer.Ordinal);
+    private readonly List<string> _envFiles = [];
+    private readonly List<string> _notes = [];
+
+    /// <exception cref="CliException">A file cannot be read or lies outside the project.</exception>
+    public async Task<GatheredComposeBundle> GatherAsync(ComposeFileOptions source, CancellationToken ct)
+    {
+        // If this .env names the compose files, the .env in their folder is read after it.
+        var givenEnvFiles = source.EnvFiles.Count > 0 ? source.EnvFiles : Split(environment.Variable(EnvFilesVariable), ",");
+        var near = ProjectFolder(source, source.Files);
+        await (givenEnvFiles.Count > 0 ? ReadEnvFilesAsync(givenEnvFiles, ct) : ReadDotenvAsync(near, ct));
+        var paths = Paths(source, near);
+        var folder = ProjectFolder(source, paths);
+        if (givenEnvFiles.Count == 0 && folder != near)
+            await ReadDotenvAsync(folder, ct);
+
+        var files = new List<BundleFile>();
+        foreach (var path in paths)
+            files.Add(new BundleFile(path, await ReadComposeAsync(path, ct)));
+        var needed = new ReferencedFileReader(folder, source.AllowsOutside, Find, _envFiles);
+        await needed.GatherAsync(files, ct);
+        var bundle = new Bundle(files, needed.Files, needed.Variables, ProfilesOf(source)) { ProjectDirectory = folder };
+        var reading = ComposeReader.Read(source.StackName ?? NameFromVariables, bundle, needed.Texts);
+        return new GatheredComposeBundle(NameOf(source, reading), bundle, reading, _notes);
+    }
+
+    /// <summary>
+    /// Like <see cref="GatherAsync"/>, but for a deploy: adds the values of configs and secrets, and this machine's
+    /// logins for the images' registries.
+    /// </summary>
+    public async Task<GatheredComposeBundle> GatherWholeAsync(ComposeFileOptions source, CancellationToken ct)
+    {
+        var gathered = await GatherAsync(source, ct);
+        if (gathered.Reading is not ComposeReadResult.ValidStack accepted)
+            return gathered;
+        var hosts = accepted.Stack.Services.SelectMany(s => s.Container.GetImages()).Select(ImageReferenceParser.HostOf).Distinct().ToList();
+        var logins = await new DockerLoginReader(environment).ForAsync(hosts, ct);
+        var contents = Contents(source, gathered);
+        var bundle = gathered.Bundle with
+        {
+            Files = [.. gathered.Bundle.Files, .. await contents.ReadAsync(accepted.Stack, ct)],
+            Variables = gathered.Bundle.Variables.Over(contents.Variables(accepted.Stack)),
+            RegistryLogins = logins,
+        };
+        return gathered with { Bundle = bundle };
+    }
+
+    /// <returns>One sentence for each config or secret whose value a deploy could not read.</returns>
+    public IReadOnlyList<string> ContentProblems(ComposeFileOptions source, GatheredComposeBundle gathered) =>
+        gathered.Reading is ComposeReadResult.ValidStack accepted ? [.. Contents(source, gathered).Problems(accepted.Stack)] : [];
+
+    private SecretFileReader Contents(ComposeFileOptions source, GatheredComposeBundle gathered) => new(gathered.Bundle.ProjectDirectory!, source.AllowsOutside, Find);
+
+    private IReadOnlyList<string> Paths(ComposeFileOptions source, string folder)
+    {
+        if (source.Files.Count > 0)
+            return source.Files;
+        var separator = Find(SeparatorVariable) is { Length: > 0 } given ? given : Path.PathSeparator.ToString();
+        return Split(Find(FilesVariable), separator) is { Count: > 0 } named ? named : DefaultComposeFileNames.In(folder, _notes.Add);
+    }
+
+    private string ProjectFolder(ComposeFileOptions source, IReadOnlyList<string> files)
+    {
+        var first = files.FirstOrDefault(f => f != DefaultComposeFileNames.StandardInput);
+        var beside = first is null ? null : Path.GetDirectoryName(Path.GetFullPath(first, environment.WorkingDirectory));
+        return Path.GetFullPath(source.ProjectDirectory ?? beside ?? ".", environment.WorkingDirectory);
+    }
+
+    private async Task<string> ReadComposeAsync(string path, CancellationToken ct)
+    {
+        if (path != DefaultComposeFileNames.StandardInput)
+            return await ComposeProjectFileReader.ReadAsync("compose file", path, Path.GetFullPath(path, environment.WorkingDirectory), ct);
+        using var reader = new StreamReader(environment.In, Encoding.UTF8, leaveOpen: true);
+        return await reader.ReadToEndAsync(ct);
+    }
+
+    private async Task ReadEnvFilesAsync(IReadOnlyList<string> given, CancellationToken ct)
+    {
+        foreach (var path in given)
+        {
+            // As in compose: the environment takes precedence, then the last line of all env files.
+            foreach (var (name, value) in await ReadEnvFileAsync(path, Path.GetFullPath(path, environment.WorkingDirectory), environment.Variable, ct))
+                _dotenv[name] = value;
+        }
+    }
+
+    /// <summary>Reads the folder's <c>.env</c>. Variables that are already known take precedence.</summary>
+    private async Task ReadDotenvAsync(string folder, CancellationToken ct)
+    {
+        var path = Path.Combine(folder, ".env");
+        if (!File.Exists(path) || IsSwitchedOn(NoEnvFileVariable))
+            return;
+        foreach (var (name, value) in await ReadEnvFileAsync(".env", path, Find, ct))
+            _dotenv.TryAdd(name, value);
+    }
+
+    private async Task<IReadOnlyDictionary<string, string>> ReadEnvFileAsync(string shown, string full, Func<string, string?> find, CancellationToken ct)
+    {
+        _envFiles.Add(full);
+        var result = DotenvParser.Parse(shown, await ComposeProjectFileReader.ReadAsync("env file", shown, full, ct), find, _dotenv);
+        if (result.Problems.Count == 0)
+            return result.Values;
+        throw new CliException(ExitCode.Validation, $"Cannot parse {shown}.", "Write each line as NAME=value. To check the files without a server, run gantry validate.")
+        {
+            Details = [.. result.Problems.Select(p => p.ToString())],
+        };
+    }
+
+    // Parses booleans as Go does, and therefore compose.
+    private bool IsSwitchedOn(string variable) => environment.Variable(variable) switch
+    {
+        null or "" or "0" or "f" or "F" or "false" or "FALSE" or "False" => false,
+        "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
+        var other => throw CliException.Usage($"{variable} must be true or false, but it is '{other}'."),
+    };
+
+    private static List<string> Split(string? text, string separator) => [.. (text ?? "").Split(separator, StringSplitOptions.RemoveEmptyEntries)];
+
+    private string? Find(string name) => environment.Variable(name) ?? _dotenv.GetValueOrDefault(name);
+
+    private string? NameFromVariables => Find(ProjectNameVariable) is { Length: > 0 } name ? name : null;
+
+    private IReadOnlyList<string> ProfilesOf(ComposeFileOptions source) => source.Profiles.Count > 0
+        ? source.Profiles
+        : Find(ProfilesVariable)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+    // If the stack's name is known, let the server decide: it may be newer and support what this client does not.
+    private string? NameOf(ComposeFileOptions source, ComposeReadResult reading) =>
+        reading is ComposeReadResult.ValidStack accepted ? accepted.Stack.Name : source.StackName ?? NameFromVariables;
+}
+
+/// <summary>Where to read a bundle from, as typed by the user.</summary>
+/// <param name="Files">Empty: the default names in the working directory or its parents.</param>
+/// <param name="EnvFiles">Empty: <c>.env</c> in the project folder, if it exists.</param>
+/// <param name="StackName">Null: taken from the files or the folder.</param>
+/// <param name="ProjectDirectory">Null: the folder of the first file.</param>
+internal sealed record ComposeFileOptions(
+    IReadOnlyList<string> Files,
+    IReadOnlyList<string> EnvFiles,
+    IReadOnlyList<string> Profiles,
+    string? StackName,
+    string? ProjectDirectory,
+    bool AllowsOutside);
+
+/// <param name="StackName">Null if the files are invalid and nothing else names the stack.</param>
+/// <param name="Reading">The result of parsing it on this client; the server parses it again.</param>
+/// <param name="Notes">Messages for the user about which files were chosen.</param>
+internal sealed record GatheredComposeBundle(string? StackName, Bundle Bundle, ComposeReadResult Reading, IReadOnlyList<string> Notes)
+{
+    /// <summary>Why values of configs and secrets cannot be read, one sentence each. Empty if this was not checked.</summary>
+    public IReadOnlyList<string> ContentProblems { get; init; } = [];
+}

@@ -1,0 +1,62 @@
+namespace Gantry.Cli.Client;
+
+/// <summary>One HTTP request and its response, on a connection that is already open. Owns the connection.</summary>
+internal sealed class HttpExchange(HttpClient client, HttpResponseMessage response, Stream body) : IAsyncDisposable
+{
+    public HttpResponseMessage Response => response;
+
+    /// <summary>The response body. After a 101 response, the connection itself, in both directions.</summary>
+    public Stream Body => body;
+
+    public int Status => (int)response.StatusCode;
+
+    /// <summary>The media type without parameters; empty if the response has none.</summary>
+    public string ContentType => response.Content.Headers.ContentType?.MediaType ?? "";
+
+    /// <summary>Creates a request for <see cref="SendAsync"/>.</summary>
+    /// <param name="host">The value of the Host header.</param>
+    /// <param name="path">Escaped, with its query. It is sent unchanged, because access keys sign it.</param>
+    public static HttpRequestMessage CreateRequest(string method, string host, string path)
+    {
+        // The scheme is always http: the connection that HttpClient gets is already encrypted, if it has to be.
+        var url = new Uri($"http://{host}{path}", new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+        return new HttpRequestMessage(HttpMethod.Parse(method), url);
+    }
+
+    /// <summary>Sends the request, at most once, and reads the response headers.</summary>
+    /// <exception cref="IOException">The connection broke, or the response is not HTTP.</exception>
+    public static async Task<HttpExchange> SendAsync(Stream connection, HttpRequestMessage request, CancellationToken ct)
+    {
+        var client = new HttpClient(CreateHandler(connection)) { Timeout = Timeout.InfiniteTimeSpan };
+        try
+        {
+            var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
+            return new HttpExchange(client, response, await response.Content.ReadAsStreamAsync(ct));
+        }
+        catch (Exception ex)
+        {
+            client.Dispose();
+            if (ex is HttpRequestException)
+                throw new IOException(ex.GetBaseException().Message.TrimEnd('.'), ex);
+            throw;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await body.DisposeAsync();
+        response.Dispose();
+        client.Dispose();
+    }
+
+    private static SocketsHttpHandler CreateHandler(Stream? connection) => new()
+    {
+        // HttpClient asks for a second connection to repeat a request that got no response. That could apply a change twice.
+        ConnectCallback = (_, _) => ValueTask.FromResult(
+            Interlocked.Exchange(ref connection, null) ?? throw new IOException("the server closed the connection without a response")),
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        UseProxy = false,
+        ResponseDrainTimeout = TimeSpan.Zero,
+    };
+}

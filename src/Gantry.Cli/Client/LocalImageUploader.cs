@@ -1,0 +1,175 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Net.WebSockets;
+using System.Text.Json;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>Images of this machine's docker, and how they get into the cluster.</summary>
+internal sealed class LocalImageUploader(ApiClient api)
+{
+    private const string Tool = "docker";
+
+    private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<string, (string Image, long Bytes)> _unsent = [];
+
+    /// <summary>Adds to a plan which nodes need an image that only this machine's docker has: the server does not know its size.</summary>
+    public StackChangePlan WithUnsent(StackChangePlan plan) => plan with
+    {
+        Services = [.. plan.Services.Select(s => s.MissingImage is null && _unsent.TryGetValue(s.Service, out var unsent) && NodesOf(s) is { Count: > 0 } nodes
+            ? s with { MissingImage = new ImageMissingOnNodes(unsent.Image, unsent.Bytes, nodes) }
+            : s)],
+    };
+
+    /// <summary>Returns those of the images that docker has here, in no particular order.</summary>
+    /// <param name="images">References or ids.</param>
+    /// <returns>Empty if there is no docker, or it does not respond.</returns>
+    public static async Task<IReadOnlyList<LocalImageDetails>> FindAsync(IReadOnlyCollection<string> images, CancellationToken ct)
+    {
+        if (images.Count == 0 || Start(["image", "inspect", .. images]) is not { } docker)
+            return [];
+        using (docker)
+        using (var patience = CancellationTokenSource.CreateLinkedTokenSource(ct))
+        {
+            patience.CancelAfter(AnswersWithin);
+            docker.BeginErrorReadLine();
+            try
+            {
+                // It prints the ones that it found, and an error for each of the others.
+                var found = await docker.StandardOutput.ReadToEndAsync(patience.Token);
+                await docker.WaitForExitAsync(patience.Token);
+                return string.IsNullOrWhiteSpace(found) ? [] : JsonSerializer.Deserialize(found, LocalImageJsonContext.Default.IReadOnlyListLocalImageDetails) ?? [];
+            }
+            catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+            {
+                // An engine that hangs here is no reason not to deploy there.
+                docker.Kill();
+                return [];
+            }
+        }
+    }
+
+    /// <summary>Sends the images of a deploy that only this machine's docker has, and adds their ids to its bundle.</summary>
+    /// <param name="services">Those whose image may be one of docker here.</param>
+    /// <param name="isDryRun">Nothing is sent.</param>
+    public async Task<Bundle> AddToAsync(Bundle bundle, IReadOnlyList<ServiceSpec> services, bool isDryRun, CancellationToken ct)
+    {
+        var images = services.GroupBy(s => bundle.BuiltImages.GetValueOrDefault(s.Name) ?? s.Container.Image).ToList();
+        var found = await FindAsync([.. images.Select(i => i.Key)], ct);
+        if (found.Count == 0)
+            return bundle;
+        var listed = await api.GetAsync(ApiPathBuilder.Of("images"), ApiJsonContext.Default.ListResponseImageItem, ct);
+        var (onNodes, pulled) = (OnNodes(listed.Items), OnNodes(listed.Items.Where(i => !i.IsLocal)));
+        var ids = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var users in images)
+        {
+            var isBuilt = bundle.BuiltImages.ContainsKey(users.First().Name);
+            if (found.FirstOrDefault(i => i.Is(users.Key)) is not { } image || !(isBuilt || await IsLocalAsync(image, users.Key, pulled, ct)))
+                continue;
+            var id = onNodes.Contains(image.Id) ? image.Id : await SendAsync(image, users, isDryRun, ct);
+            foreach (var service in users)
+                ids[service.Name] = id;
+        }
+
+        return bundle with
+        {
+            BuiltImages = bundle.BuiltImages.ToDictionary(b => b.Key, b => ids.GetValueOrDefault(b.Key, b.Value)),
+            LocalImages = ids.Where(i => !bundle.BuiltImages.ContainsKey(i.Key)).ToDictionary(),
+        };
+    }
+
+    private async Task<string> SendAsync(LocalImageDetails image, IEnumerable<ServiceSpec> users, bool isDryRun, CancellationToken ct)
+    {
+        if (!isDryRun)
+            return (await PushAsync(image, users.First().Container.Image, node: null, ct)).Id;
+        foreach (var service in users)
+            _unsent[service.Name] = (service.Container.Image, image.Size);
+        return image.Id;
+    }
+
+    private static HashSet<string> OnNodes(IEnumerable<ImageItem> images) =>
+        [.. images.Where(i => i.Nodes.Count > 0).Select(i => i.Identity).OfType<string>().Select(i => ImageReferenceParser.DigestOf(i) ?? i)];
+
+    private static List<string> NodesOf(PlannedServiceChange service) => [.. service.Tasks.Select(t => t.Node).OfType<string>().Distinct().Order(StringComparer.Ordinal)];
+
+    /// <summary>Whether no registry has the image.</summary>
+    /// <param name="pulled">Digests that nodes have from a registry.</param>
+    private async Task<bool> IsLocalAsync(LocalImageDetails image, string name, HashSet<string> pulled, CancellationToken ct)
+    {
+        if (image.RepoDigests is not { Count: > 0 } digests)
+            return true;
+
+        // With containerd's image store, docker also lists a digest for what was only built here.
+        if (!digests.Any(d => ImageReferenceParser.DigestOf(d) == image.Id) || pulled.Contains(image.Id))
+            return false;
+        return (await api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Of("images", "digest"), ("name", name)), ApiJsonContext.Default.ImageTagResolution, ct)).Digest is null;
+    }
+
+    /// <summary>Sends an image to a node, without the layers that the node has.</summary>
+    /// <param name="name">The name that it gets there; null: none.</param>
+    /// <param name="node">Null: the server chooses one.</param>
+    /// <exception cref="CliException">The node does not accept it, or docker cannot read it.</exception>
+    public async Task<ImageTransferResult> PushAsync(LocalImageDetails image, string? name, string? node, CancellationToken ct)
+    {
+        var path = ApiPathBuilder.With(ApiPathBuilder.Of("images", "upload"), ("id", image.Id), ("name", name), ("node", node));
+        using var socket = await api.ConnectWebSocketAsync(path, ImageOffer.Protocol, ct);
+        await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        Process? docker = null;
+        try
+        {
+            await ImageArchiveSender.SendAsync(stream, new ImageOffer(image.Id, image.Size, image.RootFS?.Layers ?? []), Save, ct);
+            var receipt = await stream.ReadMessageAsync<ImageTransferResult>(ct);
+            return receipt.Problem is null ? receipt : throw new CliException(ExitCode.Error, $"Node {receipt.Node} did not accept image {name ?? image.Id}: {receipt.Problem}");
+        }
+        catch (Exception broken) when (broken is WorkerConnectionException or IOException or WebSocketException)
+        {
+            throw new CliException(ExitCode.Unreachable, $"Sending image {name ?? image.Id} failed: {broken.Message}", "Check the nodes with 'gantry node ls', then retry.", broken);
+        }
+        finally
+        {
+            docker?.Kill();
+            docker?.Dispose();
+        }
+
+        Task<Stream> Save(CancellationToken token)
+        {
+            docker = Start(["save", image.Id]) ?? throw new CliException(ExitCode.Error, "Cannot run the docker command to read the image.");
+            docker.BeginErrorReadLine();
+            return Task.FromResult(docker.StandardOutput.BaseStream);
+        }
+    }
+
+    /// <returns>Null if there is no docker here.</returns>
+    private static Process? Start(IReadOnlyList<string> arguments)
+    {
+        try
+        {
+            return Process.Start(new ProcessStartInfo(Tool, arguments) { RedirectStandardOutput = true, RedirectStandardError = true });
+        }
+        catch (Win32Exception)
+        {
+            return null;
+        }
+    }
+}
+
+/// <summary>What <c>docker image inspect</c> prints for an image.</summary>
+internal sealed record LocalImageDetails(string Id, long Size)
+{
+    public IReadOnlyList<string>? RepoTags { get; init; }
+
+    public IReadOnlyList<string>? RepoDigests { get; init; }
+
+    public LocalImageLayers? RootFS { get; init; }
+
+    /// <param name="image">Reference or id.</param>
+    public bool Is(string image) => Id == image || RepoTags?.Contains(ImageReferenceParser.Familiar(image)) == true;
+}
+
+internal sealed record LocalImageLayers(IReadOnlyList<string>? Layers);

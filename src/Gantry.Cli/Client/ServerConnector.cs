@@ -1,0 +1,226 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>Connects to a server: over a unix socket, or over TLS that trusts only the context's CA.</summary>
+internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvider time)
+{
+    private const string AddressHint = "Check that the address is correct, that gantry server is running there, and that no firewall blocks the connection.";
+
+    private static readonly TimeSpan ConnectDeadline = TimeSpan.FromSeconds(5);
+
+    /// <summary>Connects to the first address that responds, and returns both.</summary>
+    /// <exception cref="CliException">None responded; the message gives the reason for each.</exception>
+    public async Task<(ApiAddress Address, Stream Stream)> OpenAsync(CancellationToken ct)
+    {
+        var failures = new List<CliException>();
+        foreach (var address in target.Addresses)
+        {
+            if (address is ApiAddress.UnixSocketAddress socket && !File.Exists(socket.Path))
+            {
+                // The most common failure: report it without the cost of a socket exception.
+                failures.Add(NobodyAt(socket));
+                continue;
+            }
+
+            try
+            {
+                return (address, await OpenAsync(address, ct));
+            }
+            catch (CliException e)
+            {
+                failures.Add(e);
+            }
+        }
+
+        throw failures.Count == 1
+            ? failures[0]
+            : new CliException(
+                ExitCode.Unreachable,
+                $"None of the servers of {target} responded: {string.Join(" ", failures.Select(f => f.Message))}",
+                "Start a server with gantry server, or select another with --host or --context.");
+    }
+
+    /// <summary>Asks a server that is not trusted yet for its cluster's CA. Nothing is sent to it.</summary>
+    /// <returns>PEM. Only to be used once the user has confirmed its fingerprint.</returns>
+    /// <exception cref="CliException">It cannot be reached, or is no Gantry server.</exception>
+    public async Task<string> ReadAuthorityAsync(ApiAddress.Https address, CancellationToken ct)
+    {
+        try
+        {
+            await using var tls = await TimeoutRunner.WithinAsync(ConnectDeadline, time, token => OpenTlsAsync(address, new SslClientAuthenticationOptions
+            {
+                TargetHost = address.Host,
+
+                // Nobody can vouch for it yet: the user compares the fingerprint of its CA.
+                RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+            }, token), ct);
+            if (tls.RemoteCertificate is X509Certificate2 server && await CaReplacementDetector.FindAsync(tls, address.Authority, server, ct) is { } authority)
+                return authority;
+        }
+        catch (SocketException e)
+        {
+            throw Unreachable(address, e);
+        }
+        catch (Exception e) when (e is AuthenticationException or IOException or TimeoutException)
+        {
+            throw new CliException(ExitCode.Unreachable, $"Cannot open a TLS connection to {address}: {e.Message}", AddressHint, e);
+        }
+
+        throw new CliException(ExitCode.Unreachable, $"{address} is not a Gantry server.", AddressHint);
+    }
+
+    private async Task<Stream> OpenAsync(ApiAddress address, CancellationToken ct)
+    {
+        try
+        {
+            return address switch
+            {
+                ApiAddress.UnixSocketAddress socket => await OpenSocketAsync(socket, ct),
+                ApiAddress.Https https => await OpenAndFollowAsync(https, ct),
+                _ => throw new InvalidOperationException($"Unsupported type of address: {address}."),
+            };
+        }
+        catch (SocketException e)
+        {
+            throw Unreachable(address, e);
+        }
+        catch (AuthenticationException e)
+        {
+            throw new CliException(
+                ExitCode.Unreachable,
+                $"The certificate of {address} is not trusted: {e.Message}",
+                e.Message.Contains(nameof(SslPolicyErrors.RemoteCertificateNameMismatch), StringComparison.Ordinal)
+                    ? "Use the address that the server advertises, or start the server with this one in --tls-san."
+                    : "Add the server's CA to the context: gantry context update NAME --ca FILE",
+                e);
+        }
+        catch (IOException e)
+        {
+            throw new CliException(ExitCode.Unreachable, $"{address} closed the connection: {e.Message}", "Check that a Gantry server is running at this address. Its API uses TLS, normally on port 4000.", e);
+        }
+    }
+
+    // No timeout needed: the kernel answers at once, whether anybody listens or not.
+    private static async Task<Stream> OpenSocketAsync(ApiAddress.UnixSocketAddress address, CancellationToken ct)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(address.Path), ct);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch (ArgumentOutOfRangeException e)
+        {
+            throw CliException.Usage($"The socket path {address.Path} is too long: {e.Message}", "Start the server with a shorter --socket.");
+        }
+        finally
+        {
+            if (!socket.Connected)
+                socket.Dispose();
+        }
+    }
+
+    private async Task<Stream> OpenAndFollowAsync(ApiAddress.Https address, CancellationToken ct)
+    {
+        var tls = await OpenTlsInTimeAsync(address, ct);
+        if (target is { KeepAuthority: { } keep, CertificateAuthority: { } known } && tls.RemoteCertificate is X509Certificate2 server && CaReplacementDetector.IsOfAnother(server, known))
+            await FollowAsync(address, server, keep, ct);
+        return tls;
+    }
+
+    // A failure here does not affect the command: the server vouches for its CA until that is replaced again.
+    private async Task FollowAsync(ApiAddress.Https address, X509Certificate2 server, Action<string> keep, CancellationToken ct)
+    {
+        try
+        {
+            await using var other = await OpenTlsInTimeAsync(address, ct);
+            if (await CaReplacementDetector.FindAsync(other, address.Authority, server, ct) is { } next)
+                keep(next);
+        }
+        catch (Exception unheard) when (unheard is CliException or IOException or SocketException or AuthenticationException)
+        {
+            // The context file cannot be written, or the additional connection failed.
+        }
+    }
+
+    private async Task<SslStream> OpenTlsInTimeAsync(ApiAddress.Https address, CancellationToken ct)
+    {
+        try
+        {
+            return await TimeoutRunner.WithinAsync(ConnectDeadline, time, token => OpenTlsAsync(address, TlsOptions(address), token), ct);
+        }
+        catch (TimeoutException)
+        {
+            throw new CliException(ExitCode.Unreachable, $"{address} did not respond within {ConnectDeadline.TotalSeconds:0} s.", AddressHint);
+        }
+    }
+
+    private static async Task<SslStream> OpenTlsAsync(ApiAddress.Https address, SslClientAuthenticationOptions options, CancellationToken ct)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        SslStream? tls = null;
+        try
+        {
+            await socket.ConnectAsync(new DnsEndPoint(address.Host, address.Port), ct);
+            tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            await tls.AuthenticateAsClientAsync(options, ct);
+            return tls;
+        }
+        catch
+        {
+            if (tls is not null)
+                await tls.DisposeAsync();
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private SslClientAuthenticationOptions TlsOptions(ApiAddress.Https address)
+    {
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = address.Host,
+            ApplicationProtocols = [SslApplicationProtocol.Http11],
+            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        };
+        if (target.CertificateAuthority is not { } pem)
+            return options;
+
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        policy.CustomTrustStore.ImportFromPem(pem);
+        options.CertificateChainPolicy = policy;
+        return options;
+    }
+
+    private static CliException NobodyAt(ApiAddress.UnixSocketAddress address, SocketException? cause = null) => new(
+        ExitCode.Unreachable,
+        $"No server is listening at {address}.",
+        "Start a server with gantry server, or select another one with --host or --context.",
+        cause);
+
+    private static CliException Unreachable(ApiAddress address, SocketException e) => (address, e.SocketErrorCode) switch
+    {
+        (ApiAddress.UnixSocketAddress socket, SocketError.AccessDenied) => new CliException(
+            ExitCode.Unreachable,
+            $"Permission denied while opening {socket.Path}.",
+            "Join the group that owns the socket (usually gantry), or run as root.",
+            e),
+        (ApiAddress.UnixSocketAddress socket, SocketError.ConnectionRefused) => new CliException(
+            ExitCode.Unreachable,
+            $"No server is listening at {address}: the socket file is left over from a server that has stopped.",
+            "Start the server again with: gantry server",
+            e),
+        (ApiAddress.UnixSocketAddress socket, _) => NobodyAt(socket, e),
+        _ => new CliException(ExitCode.Unreachable, $"Cannot reach {address}: {e.Message}.", AddressHint, e),
+    };
+}

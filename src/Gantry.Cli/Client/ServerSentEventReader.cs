@@ -1,0 +1,81 @@
+using System.Net.ServerSentEvents;
+using System.Runtime.CompilerServices;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>
+/// Reads server-sent events and reconnects: if the connection breaks or the server restarts, it continues after the
+/// last event received.
+/// </summary>
+internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
+{
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(2);
+
+    // A server restarts within seconds. After this time the user has to check.
+    private static readonly TimeSpan PatienceLimit = TimeSpan.FromSeconds(60);
+
+    private string? _lastId;
+    private long _silentSince;
+
+    /// <summary>Reads events until the server ends the stream.</summary>
+    /// <exception cref="CliException">The server returned an error, or could not be reached for a minute.</exception>
+    public async IAsyncEnumerable<SseItem<string>> ReadAsync(string path, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var delay = FirstDelay;
+        var hasConnected = false;
+        _silentSince = time.GetTimestamp();
+        while (true)
+        {
+            await using var events = api.EventsAsync(path, _lastId, ct).GetAsyncEnumerator(ct);
+            while (true)
+            {
+                var step = await StepAsync(events, hasConnected);
+                if (step == EventReadResult.Ended)
+                    yield break;
+                if (step == EventReadResult.Broken)
+                    break;
+
+                (hasConnected, delay, _silentSince) = (true, FirstDelay, time.GetTimestamp());
+                if (events.Current.EventId is { Length: > 0 } id)
+                    _lastId = id;
+                yield return events.Current;
+            }
+
+            await Task.Delay(delay, time, ct);
+            delay = delay * 2 < LongestDelay ? delay * 2 : LongestDelay;
+        }
+    }
+
+    private async ValueTask<EventReadResult> StepAsync(IAsyncEnumerator<SseItem<string>> events, bool hasConnected)
+    {
+        try
+        {
+            return await events.MoveNextAsync() ? EventReadResult.Event : EventReadResult.Ended;
+        }
+        catch (CliException e) when (e.Code == "revision_gone")
+        {
+            // Disconnected for too long: the server no longer has the missed events, so it sends the list again.
+            _lastId = null;
+            return EventReadResult.Broken;
+        }
+        catch (CliException e) when (hasConnected && e.ExitCode == ExitCode.Unreachable && IsPatient())
+        {
+            return EventReadResult.Broken;
+        }
+        catch (IOException) when (IsPatient())
+        {
+            return EventReadResult.Broken;
+        }
+    }
+
+    private bool IsPatient() => time.GetElapsedTime(_silentSince) < PatienceLimit;
+
+    private enum EventReadResult
+    {
+        Event,
+        Ended,
+        Broken,
+    }
+}

@@ -1,0 +1,26 @@
+namespace Gantry.Cli.Client;
+
+/// <summary>Runs operations with a timeout.</summary>
+internal static class TimeoutRunner
+{
+    /// <exception cref="TimeoutException">The operation timed out and was cancelled.</exception>
+    public static async Task<T> WithinAsync<T>(TimeSpan span, TimeProvider time, Func<CancellationToken, Task<T>> work, CancellationToken ct)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var working = work(either.Token);
+
+        // Start the timer only if the operation is still running at its first await. A local server has answered by
+        // then, and initializing the runtime's timers takes longer than a short command's call.
+        await using var timer = working.IsCompleted
+            ? null
+            : time.CreateTimer(_ => either.Cancel(), null, span, Timeout.InfiniteTimeSpan);
+        try
+        {
+            return await working;
+        }
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
+        {
+            throw new TimeoutException($"Timed out after {span.TotalSeconds:0} s.", e);
+        }
+    }
+}

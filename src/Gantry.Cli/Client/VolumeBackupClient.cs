@@ -1,0 +1,69 @@
+using System.Net.WebSockets;
+using Gantry.Cli.Output;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+
+namespace Gantry.Cli.Client;
+
+/// <summary>Copies the content of volumes from the cluster to a file and back, and compares its checksum on the way.</summary>
+internal sealed class VolumeBackupClient(ApiClient api)
+{
+    /// <param name="node">Null: the only one that has the volume.</param>
+    /// <param name="isPaused">Pauses the containers that use the volume meanwhile.</param>
+    /// <exception cref="CliException">The copy is incomplete, or there is none.</exception>
+    public async Task BackUpAsync(string volume, string? node, bool isPaused, Stream to, CancellationToken ct)
+    {
+        var path = ApiPathBuilder.With(ApiPathBuilder.Of("volumes", volume, "archive"), ("node", node), ("pause", ApiPathBuilder.Flag(isPaused)));
+        await using var answer = await api.OpenAsync(ApiRequest.Get(path), ct);
+        try
+        {
+            await VolumeArchiveChecksum.VerifyAsync(answer.Body, to, ct);
+        }
+        catch (Exception broken) when (broken is InvalidDataException || IsConnection(broken))
+        {
+            throw new CliException(ExitCode.Error, $"The backup of volume {volume} is incomplete, because the connection was lost or Docker failed.", "Check the nodes with 'gantry node ls', then retry.", broken);
+        }
+    }
+
+    /// <inheritdoc cref="BackUpAsync"/>
+    /// <param name="from">An archive that <see cref="BackUpAsync"/> wrote. The node checks it before it changes anything.</param>
+    /// <returns>The name of the node that has the copy, and whether it is a stale one.</returns>
+    public async Task<VolumeOperationResult> RestoreAsync(string volume, string? node, bool isForced, Stream from, CancellationToken ct)
+    {
+        var path = ApiPathBuilder.With(ApiPathBuilder.Of("volumes", volume, "restore"), ("node", node), ("force", ApiPathBuilder.Flag(isForced)));
+        using var socket = await api.ConnectWebSocketAsync(path, VolumeOperationResult.Protocol, ct);
+        await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        try
+        {
+            var receipt = await ExchangeAsync(from, stream, ct);
+            return receipt.Problem is null
+                ? receipt
+                : throw new CliException(ExitCode.Error, $"Node {receipt.Node} could not restore volume {volume}: {receipt.Problem}", receipt.Warning);
+        }
+        catch (Exception broken) when (broken is WorkerConnectionException or WebSocketException || IsConnection(broken))
+        {
+            throw new CliException(ExitCode.Unreachable, $"Restoring volume {volume} failed: {broken.Message}", "Check the nodes with 'gantry node ls', then retry. The volume is only changed after the complete backup has been received.", broken);
+        }
+    }
+
+    private static async Task<VolumeOperationResult> ExchangeAsync(Stream from, Stream stream, CancellationToken ct)
+    {
+        var receiving = stream.ReadMessageAsync<VolumeOperationResult>(ct);
+        var sending = SendAsync(from, stream, ct);
+
+        // A refusal comes before everything is sent. What is left is not waited for: standard input may never end.
+        if (await Task.WhenAny(receiving, sending) == sending)
+            await sending;
+        return await receiving;
+    }
+
+    private static async Task SendAsync(Stream from, Stream to, CancellationToken ct)
+    {
+        var blocks = new ChunkedStreamWriter(to);
+        await from.CopyToAsync(blocks, ct);
+        await blocks.EndAsync(ct);
+    }
+
+    // The HResult of a file error, such as a full disk, is its positive errno.
+    private static bool IsConnection(Exception failure) => failure is IOException { HResult: < 0 } and not FileNotFoundException;
+}

@@ -1,0 +1,33 @@
+using System.CommandLine;
+using Gantry.Cli.Commands;
+
+namespace Gantry.Cli;
+
+/// <summary>The examples in the help, the manual page and the command reference.</summary>
+internal static class CommandExamples
+{
+    /// <summary>The arguments of each example, by the full name of its command.</summary>
+    private static readonly Dictionary<string, string[]> Arguments = new()
+    {
+        ["gantry"] = ["deploy -f compose.yaml shop", "ps", "logs --follow shop_web"],
+        ["gantry deploy"] = ["", "-f compose.yaml -f production.yaml shop", "--yes --timeout 10m shop"],
+        ["gantry plan"] = ["-f compose.yaml shop"],
+        ["gantry validate"] = ["-f compose.yaml"],
+        ["gantry ps"] = ["", "--watch"],
+        ["gantry logs"] = ["--follow shop_web", "--since 10m --tail 100 shop_web"],
+        ["gantry exec"] = ["shop_web.1 sh", "shop_db psql -U postgres"],
+        ["gantry run"] = ["shop_web -- ./manage.py migrate"],
+        ["gantry explain"] = ["shop_web"],
+        ["gantry stack rollback"] = ["shop"],
+        ["gantry service scale"] = ["shop_web=3 shop_worker=2"],
+        ["gantry service update"] = ["--image nginx:1.27 shop_web"],
+        ["gantry volume backup"] = ["shop_data data.tar", "--pause shop_data s3://backups/data.tar"],
+        ["gantry volume move"] = ["shop_data --to node2"],
+        ["gantry node add"] = ["root@192.0.2.2"],
+        ["gantry node drain"] = ["--dry-run node2", "--move-volumes node2"],
+    };
+
+    /// <returns>Complete command lines; none for most commands.</returns>
+    public static IReadOnlyList<string> Find(Command command) =>
+        [.. Arguments.GetValueOrDefault(command.GetFullName(), []).Select(arguments => $"{command.GetFullName()} {arguments}".TrimEnd())];
+}

@@ -1,0 +1,84 @@
+using System.CommandLine;
+using Gantry.Cli.Commands;
+using Gantry.Cli.Commands.Tasks;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli;
+
+/// <summary>Runs one command line: parses it, executes it, and converts every outcome to text and an exit code.</summary>
+internal static class CommandLineRunner
+{
+    public static async Task<int> RunAsync(
+        IReadOnlyList<string> args, CliEnvironment environment, CommandTreeExtension extension, CancellationToken ct)
+    {
+        var code = await OutcomeAsync(() => ParseAndRunAsync(args, environment, extension, ct), args, environment, ct);
+
+        // Flushing the output can fail too. If the reader closed it early, the exit code stays the same.
+        var flushed = await OutcomeAsync(() => FlushAsync(environment), args, environment, ct);
+        return code == ExitCode.Ok ? flushed : code;
+    }
+
+    private static async Task<int> OutcomeAsync(
+        Func<Task<int>> act, IReadOnlyList<string> args, CliEnvironment environment, CancellationToken ct)
+    {
+        var printer = new Printer(environment);
+        var isDebug = args.Contains("--debug");
+        try
+        {
+            return await act();
+        }
+        catch (CliException e)
+        {
+            printer.Error(e);
+            if (isDebug)
+                printer.Note(e.ToString());
+            return e.ExitCode;
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            return ExitCode.Interrupted;
+        }
+        catch (OutputClosedException)
+        {
+            // `gantry ps | head -1`: the reader closed the output, which is not an error.
+            return ExitCode.Ok;
+        }
+        catch (Exception e)
+        {
+            // The last boundary: a bug must end in an error message, not in a crash dump.
+            printer.Error(new CliException(ExitCode.Error, $"Unexpected error: {e.Message}", "Run the command again with --debug and report the stack trace."));
+            if (isDebug)
+                printer.Note(e.ToString());
+            return ExitCode.Error;
+        }
+    }
+
+    private static async Task<int> ParseAndRunAsync(
+        IReadOnlyList<string> args, CliEnvironment environment, CommandTreeExtension extension, CancellationToken ct)
+    {
+        // What scripts and installers ask of every program.
+        if (args is ["--version"])
+            args = ["version", "--client"];
+        var root = CommandTree.Create(environment, extension, new CompletionNameProvider());
+        var parsed = root.Parse(ExecArgumentSplitter.Separated(args), new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (CommandLineErrorReporter.OfUnknownOption(parsed) is { } unknown)
+            throw unknown;
+        if (parsed.Errors.Count > 0)
+            throw CommandLineErrorReporter.Of(parsed);
+
+        var configuration = new InvocationConfiguration
+        {
+            Output = environment.Out,
+            Error = environment.Error,
+            EnableDefaultExceptionHandler = false,
+            ProcessTerminationTimeout = null,
+        };
+        return await parsed.InvokeAsync(configuration, ct);
+    }
+
+    private static async Task<int> FlushAsync(CliEnvironment environment)
+    {
+        await environment.Out.FlushAsync(CancellationToken.None);
+        return ExitCode.Ok;
+    }
+}

@@ -1,0 +1,41 @@
+using Gantry.Cli.Client;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Cluster;
+
+/// <summary>Polls the replacement of the CA until it is complete, and prints its progress.</summary>
+internal sealed class CaRotationMonitor(CommandContext session, CaItem begun)
+{
+    // Each node takes a second or two, and this rarely happens in the life of a cluster, so polling is good enough.
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
+
+    private string? _told;
+
+    public IReadOnlyList<CaRotationPendingNode> Missing { get; private set; } = begun.Rotation?.Missing ?? [];
+
+    public static string Words(CaRotationItem rotation) => rotation.Missing.Count == 0
+        ? $"{rotation.Following} of {rotation.Following} nodes use the new CA"
+        : $"{rotation.Following} of {rotation.Following + rotation.Missing.Count} nodes use the new CA, not updated yet: {string.Join(", ", rotation.Missing.Select(n => n.Name))}";
+
+    /// <returns>The CA after the replacement has finished.</returns>
+    public async Task<CaItem> RunAsync(CancellationToken ct)
+    {
+        for (var ca = begun; ; ca = await session.Api.GetAsync(ApiPathBuilder.Of("ca"), ApiJsonContext.Default.CaItem, ct))
+        {
+            if (ca.Rotation is not { } rotation)
+                return ca;
+            Missing = rotation.Missing;
+            Print(Words(rotation));
+            await Task.Delay(LookEvery, session.Time, ct);
+        }
+    }
+
+    private void Print(string words)
+    {
+        if (_told == words)
+            return;
+        _told = words;
+        session.Printer.Line(words);
+        session.Printer.Flush();
+    }
+}

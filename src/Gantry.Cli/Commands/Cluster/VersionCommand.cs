@@ -1,0 +1,78 @@
+using System.CommandLine;
+using System.Text.Json;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Commands.Cluster;
+
+/// <summary><c>gantry version</c>: prints the client's version, and the server's if it responds at once.</summary>
+internal static class VersionCommand
+{
+    private const string NoServer = "The endpoint is not a Gantry server.";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    public static Command Create(SharedArguments parts)
+    {
+        var clientOnly = new Option<bool>("--client") { Description = "Only show the client version" };
+        return new Command("version", "Show the client and server versions")
+            .With(clientOnly, parts.Common.Output, parts.Common.Format)
+            .Does(parts, async (session, ct) =>
+            {
+                var form = session.DocumentForm();
+                var report = session.Get(clientOnly)
+                    ? new VersionReport(ProductVersion.Text, null, null, null, null)
+                    : await FetchAsync(session, ct);
+                session.PrintDocument(form, report, report.Client, static () => CliJsonContext.Default.VersionReport, r => Print(session.Printer, r));
+                return ExitCode.Ok;
+            });
+    }
+
+    private static async Task<VersionReport> FetchAsync(CommandContext session, CancellationToken ct)
+    {
+        string? address = null;
+        try
+        {
+            address = session.Target.ToString();
+            var answer = await TimeoutRunner.WithinAsync(Patience, session.Time, token => session.Api.GetBytesAsync(ApiPathBuilder.Of("system"), token), ct);
+            return Text(answer.Span, "version"u8) is { } version
+                ? new VersionReport(ProductVersion.Text, version, Text(answer.Span, "engineVersion"u8), address, null)
+                : new VersionReport(ProductVersion.Text, null, null, address, NoServer);
+        }
+        catch (CliException e)
+        {
+            return new VersionReport(ProductVersion.Text, null, null, address, e.Message);
+        }
+        catch (JsonException)
+        {
+            return new VersionReport(ProductVersion.Text, null, null, address, NoServer);
+        }
+        catch (TimeoutException)
+        {
+            var problem = $"{address} did not respond within {Patience.TotalSeconds:0} s.";
+            return new VersionReport(ProductVersion.Text, null, null, address, problem);
+        }
+    }
+
+    // Only two fields are needed; initializing JSON for the whole response would take longer than the call itself.
+    private static string? Text(ReadOnlySpan<byte> answer, ReadOnlySpan<byte> member)
+    {
+        var reader = new Utf8JsonReader(answer);
+        while (reader.Read())
+        {
+            if (reader is { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 } && reader.ValueTextEquals(member) && reader.Read())
+                return reader.TokenType == JsonTokenType.String ? reader.GetString() : null;
+        }
+
+        return null;
+    }
+
+    private static void Print(Printer printer, VersionReport report)
+    {
+        printer.Line($"gantry {report.Client}");
+        if (report.Server is not null)
+            printer.Line($"server {report.Server} at {report.Address}, engine {report.Engine}");
+        else if (report.Problem is not null)
+            printer.Line($"server: {TerminalTextSanitizer.Of(report.Problem)}");
+    }
+}

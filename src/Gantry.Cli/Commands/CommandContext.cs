@@ -1,0 +1,160 @@
+using System.Collections.ObjectModel;
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Commands;
+
+/// <summary>The context of one command run: the parsed arguments, the target server and the output.</summary>
+internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
+{
+    private static readonly OutputFormat TableForm = new OutputFormat.Table(IsWide: false);
+
+    private ApiClient? _api;
+
+    public SharedOptions Common => parts.Common;
+
+    public CliEnvironment Environment => parts.Environment;
+
+    public TimeProvider Time => parts.Environment.Time;
+
+    public Printer Printer { get; } = new(parts.Environment);
+
+    public ApiClient Api => _api ??= new ApiClient(Target, Time);
+
+    public ApiClientConfiguration Target => ApiClientConfigurationResolver.Of(Get(Common.Host), Get(Common.Context), Environment.Variable);
+
+    public bool IsQuiet => Get(Common.Quiet);
+
+    public bool IsDryRun => Get(Common.DryRun);
+
+    /// <summary>Builds the path for changing a single object, with a dry run if <c>--dry-run</c> was given.</summary>
+    public string ChangePath(params ReadOnlySpan<string> segments) => ApiPathBuilder.With(ApiPathBuilder.Of(segments), ("dryRun", ApiPathBuilder.Flag(IsDryRun)));
+
+    public T? Get<T>(Option<T> option) => parsed.GetValue(option);
+
+    public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
+
+    /// <summary>The values as typed, in order; empty if the option was not given.</summary>
+    public IReadOnlyList<string> All(Option<string[]> option) => parsed.GetValue(option) ?? [];
+
+    public bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
+
+    public IReadOnlyList<string> Filters => All(Common.Filter) is { Count: > 0 } given ? given : All(Common.LongFilter);
+
+    /// <exception cref="CliException">Both <c>-q</c> and <paramref name="output"/> were given, where <c>-q</c> prints nothing.</exception>
+    public void RefuseSilentOutput(Option output)
+    {
+        if (Get(Common.Silent) && IsGiven(output))
+            throw CliException.Usage($"-q prints nothing and cannot be used with {output.Name}.");
+    }
+
+    public OutputFormat Form(OutputFormat? fallback = null) =>
+        OutputFormat.Of(Get(Common.Output), Get(Common.Format), IsQuiet, fallback ?? TableForm);
+
+    public ListPrinter<T> View<T>(TableDefinition<T> shape, OutputFormat? fallback = null)
+        where T : class =>
+        new(Printer, shape, Form(fallback), ItemFilter<T>.Of(shape, Filters), Get(Common.NoTrunc));
+
+    /// <summary>Fetches and prints a list; with <c>--watch</c> also its changes.</summary>
+    /// <param name="listing">Called only if the records must be parsed, which takes longer than the rest of a short command.</param>
+    public async Task<int> ListAsync<T>(string path, Func<ListCommandDefinition<T>> listing, CancellationToken ct)
+        where T : class
+    {
+        if (Get(Common.Watch))
+        {
+            var (shape, list, change) = listing();
+            return await new ListWatchPrinter<T>(this, shape, list, change ?? throw CliException.Usage("This list does not support --watch.")).RunAsync(path, ct);
+        }
+
+        if (Form() is OutputFormat.Json && Filters.Count == 0)
+        {
+            Printer.Line(JsonFormatter.Of(await Api.GetBytesAsync(path, ct)));
+            return ExitCode.Ok;
+        }
+
+        return await ListOfAsync(path, owner: null, listing, ct);
+    }
+
+    /// <summary>Fetches and prints a list once. The list may also be empty because its owner does not exist.</summary>
+    /// <param name="owner">Path of the owner, fetched if the list is empty, so that a mistyped name is reported. Null
+    /// if the list has no owner.</param>
+    public async Task<int> ListOfAsync<T>(string path, string? owner, Func<ListCommandDefinition<T>> listing, CancellationToken ct)
+        where T : class
+    {
+        var (shape, type, _) = listing();
+        var view = View(shape);
+        var list = await Api.GetAsync(path, type, ct);
+        if (owner is not null && list.Items.Count == 0)
+            _ = await Api.GetBytesAsync(owner, ct);
+        view.Print(list);
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Fetches and prints objects of one kind, as JSON by default; with <c>--watch</c> also their changes.</summary>
+    /// <param name="kind">As in the API's path: <c>stacks</c>.</param>
+    public async Task<int> InspectAsync<T>(
+        string kind, IReadOnlyList<string> names, Func<ListCommandDefinition<T>> listing, JsonTypeInfo<T> type, CancellationToken ct)
+        where T : class
+    {
+        var (shape, list, change) = listing();
+        var form = new OutputFormat.Json();
+        var view = View(shape, form);
+        var found = new HashSet<string>();
+        var code = await PerObjectCommandRunner.DoAsync(this, names, async name =>
+        {
+            var item = await Api.GetAsync(ApiPathBuilder.Of(kind, name), type, ct);
+            found.Add(shape.Key(item));
+            if (!Get(Common.Watch))
+                view.PrintOne(item);
+            return ExitCode.Ok;
+        }, ct);
+        if (!Get(Common.Watch) || found.Count == 0 || code == ExitCode.Interrupted)
+            return code;
+
+        // The API cannot watch single objects, so watch the list and show only these.
+        var path = ApiPathBuilder.With(ApiPathBuilder.Of(kind), ("all", kind == "tasks" ? "true" : null));
+        var watched = shape with { Scope = item => found.Contains(shape.Key(item)) };
+        var watch = new ListWatchPrinter<T>(this, watched, list, change ?? throw new InvalidOperationException($"The list of {kind} does not support --watch."), form);
+        return await watch.RunAsync(path, ct) is not ExitCode.Ok and var ended ? ended : code;
+    }
+
+    /// <summary>Returns the output format for a single document.</summary>
+    /// <exception cref="CliException">A format for lists was requested.</exception>
+    public OutputFormat DocumentForm()
+    {
+        var form = OutputFormat.Of(Get(Common.Output), Get(Common.Format), isQuiet: false, TableForm);
+        return form is OutputFormat.Template { Text.IsTable: true }
+            ? throw CliException.Usage("This command does not print a list, so it cannot print a table.", "Remove 'table' from --format.")
+            : form;
+    }
+
+    /// <param name="name">Printed by <c>-o name</c>.</param>
+    /// <param name="type">Called only if needed: initializing JSON takes a fifth of the time of a short command.</param>
+    public void PrintDocument<T>(OutputFormat form, T document, string name, Func<JsonTypeInfo<T>> type, Action<T> forPeople)
+    {
+        switch (form)
+        {
+            case OutputFormat.Json:
+                Printer.Line(JsonFormatter.Of(document, type()));
+                break;
+            case OutputFormat.JsonLines:
+                Printer.Line(JsonFormatter.Of(document, type(), isIndented: false));
+                break;
+            case OutputFormat.Yaml:
+                Printer.Line(JsonToYamlConverter.Of(document, type()));
+                break;
+            case OutputFormat.Names:
+                Printer.Line(name);
+                break;
+            case OutputFormat.Template { Text: var template }:
+                Printer.Line(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(document, type())));
+                break;
+            default:
+                forPeople(document);
+                break;
+        }
+    }
+}

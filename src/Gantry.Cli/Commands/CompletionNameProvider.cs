@@ -1,0 +1,22 @@
+namespace Gantry.Cli.Commands;
+
+/// <summary>
+/// Names of existing objects, for completion. The parser is synchronous and cannot wait for the server: a first pass
+/// records which kinds of names it needs, they are fetched, and a second pass uses them.
+/// </summary>
+internal sealed class CompletionNameProvider
+{
+    private readonly SortedSet<CompletionNameKind> _wanted = [];
+    private readonly Dictionary<CompletionNameKind, IReadOnlyList<string>> _known = [];
+
+    public IReadOnlySet<CompletionNameKind> Wanted => _wanted;
+
+    /// <returns>Empty until the names are fetched.</returns>
+    public IEnumerable<string> Of(CompletionNameKind kind)
+    {
+        _wanted.Add(kind);
+        return _known.GetValueOrDefault(kind) ?? [];
+    }
+
+    public void Learn(CompletionNameKind kind, IReadOnlyList<string> names) => _known[kind] = names;
+}

@@ -1,0 +1,29 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands;
+
+/// <summary>Asks for confirmation before data is lost. Without a terminal, <c>--yes</c> is required.</summary>
+internal static class ConfirmationPrompt
+{
+    /// <param name="preview">The change to confirm; null if the question is complete without it.</param>
+    /// <returns>False if the user answered no.</returns>
+    /// <exception cref="CliException">There is no terminal to ask on.</exception>
+    public static Task<bool> OfAsync(CommandContext session, StackChangeResponse? preview, string question, CancellationToken ct)
+    {
+        if (preview is not null && session.Printer.IsTerminal)
+            StackChangePlanFormatter.Print(session.Printer, preview.Plan, preview.Warnings);
+        return OfAsync(session.Printer, question, ct);
+    }
+
+    /// <inheritdoc cref="OfAsync(CommandContext, StackChangeResponse?, string, CancellationToken)"/>
+    public static async Task<bool> OfAsync(Printer printer, string question, CancellationToken ct)
+    {
+        if (!printer.Environment.InIsTerminal || !printer.IsTerminal)
+            throw CliException.Usage($"{question} Cannot ask for confirmation without a terminal.", "Confirm with --yes.");
+        if (await printer.ConfirmAsync(question, ct))
+            return true;
+        printer.Note("Cancelled. Nothing was changed.");
+        return false;
+    }
+}

@@ -1,0 +1,192 @@
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Cli.Output.Progress;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Cli.Commands.Deployments;
+
+/// <summary>Sends a change and waits until the resulting deployment has finished.</summary>
+internal sealed class ChangeSubmitter(CommandContext session)
+{
+    /// <param name="call">Creates the request; its argument is the value of the query parameter <c>dryRun</c>.</param>
+    public async Task<int> RunAsync(Func<string?, ApiRequest> call, CancellationToken ct)
+    {
+        // Report invalid options before anything is changed.
+        CheckOptions();
+        if (!session.IsDryRun)
+            return await FollowAsync(await SendAsync(call(null), ct), isDeploy: false, ct);
+        StackChangePlanFormatter.PrintAs(session, await session.Api.CallAsync(call(ApiPathBuilder.Flag(true)), ApiJsonContext.Default.StackChangeResponse, ct));
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Sends a deploy and follows its deployment.</summary>
+    public async Task<int> DeployAsync(ApiRequest deploy, CancellationToken ct) => await FollowAsync(await SendAsync(deploy, ct), isDeploy: true, ct);
+
+    /// <exception cref="CliException">An option that is otherwise used only after the change is invalid.</exception>
+    public void CheckOptions()
+    {
+        _ = session.Common.Timeout.Of(session);
+        _ = session.Form();
+        _ = ProgressViewFactory.Of(session);
+    }
+
+    // The response's plan is only printed with -o. Without, the server need not simulate the change once more.
+    private Task<StackChangeResponse> SendAsync(ApiRequest change, CancellationToken ct) => session.Api.CallAsync(
+        session.IsGiven(session.Common.Output) ? change : change with { Headers = [.. change.Headers ?? [], ("Prefer", "return=minimal")] }, ApiJsonContext.Default.StackChangeResponse, ct);
+
+    /// <summary>With <c>-o</c> the response is printed like a plan, without any other text.</summary>
+    private async Task<int> FollowAsync(StackChangeResponse answer, bool isDeploy, CancellationToken ct)
+    {
+        var isSilent = session.IsQuiet || session.IsGiven(session.Common.Output);
+        if (session.IsGiven(session.Common.Output))
+            StackChangePlanFormatter.PrintAs(session, answer);
+        foreach (var warning in answer.Warnings)
+            session.Printer.Warning(warning);
+        if (answer.DeploymentId is not { } id)
+        {
+            // For other changes a warning says what already holds, for example that the stack is stopped.
+            if (!isSilent && isDeploy)
+                session.Printer.Line($"{answer.Plan.Stack} is already up to date.");
+            return ExitCode.Ok;
+        }
+
+        if (session.IsQuiet)
+            session.Printer.Line(id.ToString());
+        if (session.Get(session.Common.Detach))
+        {
+            if (!isSilent)
+                session.Printer.Line($"Deployment {id.Value.Shown} of {answer.Plan.Stack} started. Follow it with: gantry deployment watch {id.Value.Shown}");
+            return ExitCode.Ok;
+        }
+
+        return await FollowAsync(id, answer.Plan.Stack, ct);
+    }
+
+    public async Task<int> FollowAsync(DeploymentId id, string stack, CancellationToken ct)
+    {
+        var timeout = session.Common.Timeout.Of(session);
+        using var deadline = timeout is { } limit ? new CancellationTokenSource(limit, session.Time) : new CancellationTokenSource();
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, deadline.Token);
+        var view = ProgressViewFactory.Of(session);
+        Deployment? last = null;
+        try
+        {
+            last = await new DeploymentMonitor(session.Api, session.Time).RunAsync(id, view, seen => last = seen, both.Token);
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            view.Leave();
+            session.Printer.Note($"The {NounOf(last)} continues. Follow it with: gantry deployment watch {id.Value.Shown}");
+            return ExitCode.Interrupted;
+        }
+        catch (OperationCanceledException)
+        {
+            view.Leave();
+            PrintWarnings(last);
+            throw await TimedOutAsync(id, stack, last, timeout ?? TimeSpan.Zero, ct);
+        }
+
+        PrintWarnings(last);
+        if (!last.NeedsUser)
+            return Outcome(last);
+        foreach (var service in last.Services.Where(s => s.NeedsUser))
+            session.Printer.Note($"{stack}_{service.Service}: {service.Blocked}");
+        return ExitCode.Ok;
+    }
+
+    // Known only after a container was created, so the response to the change could not include them.
+    private void PrintWarnings(Deployment? last)
+    {
+        foreach (var warning in last?.EngineWarnings ?? [])
+            session.Printer.Warning(warning);
+        foreach (var service in last?.Services.Where(s => s is { State: DeploymentState.Succeeded, Blocked: not null }) ?? [])
+            session.Printer.Warning($"{last!.Stack}_{service.Service}: {service.Blocked}");
+    }
+
+    private int Outcome(Deployment deployment) => deployment.State switch
+    {
+        DeploymentState.Succeeded => ExitCode.Ok,
+        DeploymentState.Superseded => throw new CliException(
+            ExitCode.Conflict,
+            deployment.Reason ?? $"Superseded by a later deployment of {deployment.Stack}.",
+            $"List the deployments of the stack with: gantry deployment ls --filter stack={deployment.Stack}"),
+        DeploymentState.Failed => throw Failed(deployment),
+        DeploymentState.Running or DeploymentState.Unrecognized => throw new CliException(
+            ExitCode.Error,
+            $"The server closed the event stream of deployment {deployment.Id.Value.Shown} before the deployment finished.",
+            $"Follow the deployment again with: gantry deployment watch {deployment.Id.Value.Shown}"),
+        _ => throw new InvalidOperationException($"Unexpected deployment state: {deployment.State}."),
+    };
+
+    // The reason is the last line: that is what the end of a pipeline's log shows.
+    private CliException Failed(Deployment deployment)
+    {
+        var services = deployment.Services.Where(s => s.State == DeploymentState.Failed).ToList();
+        foreach (var service in services.Where(s => s.Blocked is not null && !IsCause(deployment, s)))
+            session.Printer.Note($"{deployment.Stack}_{service.Service}: {service.Blocked}");
+
+        // Often it says more than the exit code, and the container may be gone when somebody looks.
+        if (deployment.Failures.FirstOrDefault(f => f.Output is not null) is { Output: { } output } failure)
+        {
+            session.Printer.Note($"Last output of {failure.Task}{(failure.Node is { } node ? $" on node {node}" : "")}:");
+            foreach (var line in output.Split('\n'))
+                session.Printer.Note($"  {line}");
+        }
+
+        PrintKeptChanges(deployment);
+        if ((services.Find(s => IsCause(deployment, s)) ?? services.FirstOrDefault()) is { } cause)
+            session.Printer.Hint($"Run gantry explain {deployment.Stack}_{cause.Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task.");
+        var noun = DeploymentStateFormatter.NounOf(deployment.Kind);
+        return new CliException(
+            ExitCode.DeploymentFailed,
+            $"{char.ToUpperInvariant(noun[0])}{noun[1..]} of {DeploymentStateFormatter.SubjectOf(deployment)} failed: {deployment.Reason ?? $"see 'gantry deployment inspect {deployment.Id.Value.Shown}'."}");
+    }
+
+    private static bool IsCause(Deployment deployment, ServiceDeploymentProgress service) =>
+        service.Blocked is { } blocked && deployment.Reason?.StartsWith(blocked, StringComparison.Ordinal) == true;
+
+    private void PrintKeptChanges(Deployment deployment)
+    {
+        foreach (var kept in deployment.KeptChanges.Where(k => k.Reason is not null))
+            session.Printer.Note($"{deployment.Stack}_{kept.Service} {kept.Describe()}");
+        if (deployment.KeptChanges.Count > 0)
+            session.Printer.Hint($"To roll back every service: gantry stack rollback {deployment.Stack}");
+    }
+
+    private async Task<CliException> TimedOutAsync(
+        DeploymentId id, string stack, Deployment? last, TimeSpan limit, CancellationToken ct)
+    {
+        var unplaced = await UnplacedAsync(stack, ct);
+        var waiting = unplaced.Count > 0
+            ? unplaced.Select(t => $"{t.Name}: {t.Observed.Message}")
+            : last?.Services.Where(s => s.Blocked is not null).Select(s => $"{stack}_{s.Service}: {s.Blocked}") ?? [];
+        return new CliException(
+            unplaced.Count > 0 ? ExitCode.PlacementBlocked : ExitCode.TimedOut,
+            $"Timed out after {AgeFormatter.Short(limit)}: the {NounOf(last)} of {(last is null ? stack : DeploymentStateFormatter.SubjectOf(last))} has not finished yet. It continues in the background.",
+            $"Follow it with: gantry deployment watch {id.Value.Shown}")
+        {
+            Details = [.. waiting],
+        };
+    }
+
+    // Null until the first event has arrived.
+    private static string NounOf(Deployment? deployment) => DeploymentStateFormatter.NounOf(deployment?.Kind ?? DeploymentTrigger.Deploy);
+
+    private async Task<IReadOnlyList<TaskItem>> UnplacedAsync(string stack, CancellationToken ct)
+    {
+        try
+        {
+            var tasks = await session.Api.GetAsync(
+                ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("stack", stack)), ApiJsonContext.Default.ListResponseTaskItem, ct);
+            return [.. tasks.Items.Where(t => t.Observed.State == TaskState.Pending && t.Node is null && t.RestartsAt is null && t.Observed.Message is { Length: > 0 } and not TaskStatusMessages.NoNodeYet)];
+        }
+        catch (CliException)
+        {
+            // The timeout is the important message, and does not depend on the server.
+            return [];
+        }
+    }
+}

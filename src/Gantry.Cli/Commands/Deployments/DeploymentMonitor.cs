@@ -1,0 +1,77 @@
+using System.Text.Json;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Cli.Output.Progress;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Ids;
+
+namespace Gantry.Cli.Commands.Deployments;
+
+/// <summary>Follows one deployment until it has finished, and reconnects if the connection breaks.</summary>
+internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
+{
+    private static readonly TimeSpan RedrawEvery = TimeSpan.FromSeconds(1);
+
+    /// <param name="onSeen">Called with every state, so that a caller who cancels knows the last one.</param>
+    /// <returns>The last state: finished, unless the server ended the stream early.</returns>
+    public async Task<Deployment> RunAsync(DeploymentId id, IProgressView view, Action<Deployment> onSeen, CancellationToken ct)
+    {
+        Deployment? last = null;
+        var path = ApiPathBuilder.Of("deployments", id.ToString());
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var events = new ServerSentEventReader(api, time).ReadAsync(path, reading.Token).GetAsyncEnumerator(reading.Token);
+        var step = events.MoveNextAsync().AsTask();
+        try
+        {
+            while (await NextAsync(step, view, ct))
+            {
+                var item = events.Current;
+                step = events.MoveNextAsync().AsTask();
+                if (Read(item.EventType, item.Data) is not { } deployment)
+                    continue;
+                last = deployment;
+                onSeen(deployment);
+                view.Show(deployment);
+                if (deployment.State is not DeploymentState.Running || deployment.NeedsUser)
+                    break;
+            }
+        }
+        finally
+        {
+            view.Leave();
+            await reading.CancelAsync();
+
+            // The iterator cannot be disposed while it is still reading.
+            await step.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+            await events.DisposeAsync();
+        }
+
+        return last ?? await api.GetAsync(path, ApiJsonContext.Default.Deployment, ct);
+    }
+
+    private static Deployment? Read(string type, string json)
+    {
+        try
+        {
+            return type == "change" ? JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventDeployment)?.Item : null;
+        }
+        catch (JsonException e)
+        {
+            throw CliException.OfStranger($"Cannot read an event from the server: {e.Message}", e);
+        }
+    }
+
+    // Between events only the elapsed time changes.
+    private async Task<bool> NextAsync(Task<bool> step, IProgressView view, CancellationToken ct)
+    {
+        while (view.ShowsElapsed && !step.IsCompleted)
+        {
+            if (await Task.WhenAny(step, Task.Delay(RedrawEvery, time, ct)) != step)
+                view.Tick();
+            ct.ThrowIfCancellationRequested();
+        }
+
+        return await step;
+    }
+}

@@ -1,0 +1,54 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Images;
+
+/// <summary><c>gantry image …</c></summary>
+internal static class ImageCommands
+{
+    public static Command Create(SharedArguments parts) => new Command("image", "Manage images").With(CreateLs(parts), CreatePush(parts), ImagePruneCommand.Create(parts));
+
+    private static ListCommandDefinition<ImageItem> Listing() => new(
+        new TableDefinition<ImageItem>(
+            ApiJsonContext.Default.ImageItem,
+            image => image.Identity ?? image.Reference,
+            image => image.Reference,
+            [
+                new("IMAGE", (image, _) => image.Reference),
+                new("DIGEST", (image, _) => image.Identity ?? ""),
+                new("SIZE", (image, _) => image.Bytes == 0 ? "-" : ByteSizeFormatter.Text(image.Bytes)),
+                new("NODES", (image, _) => string.Join(", ", image.Nodes)),
+                new("USED BY", (image, _) => string.Join(", ", image.UsedBy)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<ImageItem>>
+            {
+                ["reference"] = new(image => [image.Reference]),
+                ["node"] = new(image => image.Nodes),
+            }),
+        ApiJsonContext.Default.ListResponseImageItem,
+        ApiJsonContext.Default.WatchEventImageItem);
+
+    private static Command CreateLs(SharedArguments parts)
+    {
+        return SharedArguments.List("List the images on the nodes").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("images"), Listing, ct));
+    }
+
+    private static Command CreatePush(SharedArguments parts)
+    {
+        var images = new Argument<string[]>("IMAGE") { Description = "Name or ID of an image in Docker on this machine", Arity = ArgumentArity.OneOrMore };
+        var node = parts.OfNode("Node that receives the images (default: the one with the most free disk space)");
+        return new Command("push", "Send images from this machine to a node, without a registry. Other nodes copy them from that node when they need them").With(images, node, parts.Common.Quiet)
+            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(images), async name =>
+            {
+                if (await LocalImageUploader.FindAsync([name], ct) is not [var image, ..])
+                    throw new CliException(ExitCode.NotFound, $"Image '{name}' not found in Docker on this machine.", "List the local images with 'docker image ls'.");
+                var receipt = await new LocalImageUploader(session.Api).PushAsync(image, Model.Services.ImageReferenceParser.IsId(name) ? null : name, session.Get(node), ct);
+                if (receipt.Warning is { } warning)
+                    session.Printer.Warning(warning);
+                session.Printer.Line(session.IsQuiet ? receipt.Id : $"{(receipt.Warning is null ? name : receipt.Id)} is now on node {receipt.Node}.");
+                return ExitCode.Ok;
+            }, ct));
+    }
+}

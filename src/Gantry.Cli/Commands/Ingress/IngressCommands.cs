@@ -1,0 +1,72 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Ingress;
+
+/// <summary><c>gantry ingress …</c></summary>
+internal static class IngressCommands
+{
+    public static Command Create(SharedArguments parts) => new Command("ingress", "Manage the ingress, which routes external HTTP requests to services").With(
+        CreateLs(parts),
+        CreateRoutes(parts),
+        CertificateCommands.CreateLs(parts, "certs"),
+        CreatePause(parts, "pause", "Pause the ingress of one or more services, for example during a migration. Requests wait up to 30 s for 'resume', then fail with status 503"),
+        CreatePause(parts, "resume", "Forward requests to one or more services again, after 'gantry ingress pause'"),
+        new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(parts)));
+
+    private static Command CreateLs(SharedArguments parts) =>
+        SharedArguments.List("Show the status of the ingress proxy on each node").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.Of("nodes"), static () => new ListCommandDefinition<NodeItem>(NodeColumns(), ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem), ct));
+
+    private static TableDefinition<NodeItem> NodeColumns() => new(
+        ApiJsonContext.Default.NodeItem,
+        node => node.Id.ToString(),
+        node => node.Name,
+        [
+            new("NODE", (node, _) => node.Name),
+            new("ADDRESS", (node, _) => node.Address),
+            new("INGRESS", (node, cell) => node.Labels.GetValueOrDefault("gantry.ingress") == "false" ? "off" : node.IngressProblem is { } problem ? cell.Cut(problem, 100) : "ready"),
+        ],
+        new Dictionary<string, FilterKeyDefinition<NodeItem>> { ["node"] = new(node => [node.Name]) });
+
+    private static Command CreateRoutes(SharedArguments parts) =>
+        new Command("routes", "List the hosts and paths of the ingress, with the services that receive their requests").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("ingress-routes"), Routes, ct));
+
+    private static ListCommandDefinition<IngressRouteItem> Routes() => new(
+        new TableDefinition<IngressRouteItem>(
+            ApiJsonContext.Default.IngressRouteItem,
+            route => route.Route,
+            route => route.Route,
+            [
+                new("ROUTE", (route, _) => route.Route),
+                new("SERVICE", (route, _) => route.Service),
+                new("PORT", (route, _) => $"{route.Options.Port}"),
+                new("TLS", (route, _) => route.Options.Tls ?? ""),
+                new("READY", (route, _) => $"{route.Backends.Count}"),
+                new("STATE", (route, _) => route.IsPaused ? "paused" : route.Options.Maintenance is not null ? "maintenance" : route.Backends.Count == 0 ? "no ready task" : "answering"),
+            ],
+            new Dictionary<string, FilterKeyDefinition<IngressRouteItem>> { ["service"] = new(route => [route.Service]) }),
+        ApiJsonContext.Default.ListResponseIngressRouteItem,
+        ApiJsonContext.Default.WatchEventIngressRouteItem);
+
+    private static Command CreatePause(SharedArguments parts, string verb, string description)
+    {
+        var services = SharedArguments.Several(parts.Service());
+        return new Command(verb, description).With(services, parts.Common.DryRun)
+            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(services), async name =>
+            {
+                var service = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("services", name, "ingress", verb)), ApiJsonContext.Default.ServiceItem, ct);
+                session.Printer.Line(session.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName);
+                return ExitCode.Ok;
+            }, ct));
+    }
+
+    private static Command CreateCaddyfile(SharedArguments parts) =>
+        new Command("caddyfile", "Print a Caddyfile that routes requests to the tasks that are currently ready").Does(parts, async (session, ct) =>
+        {
+            session.Printer.Line(CaddyfileWriter.Of((await session.Api.GetAsync(ApiPathBuilder.Of("ingress-routes"), ApiJsonContext.Default.ListResponseIngressRouteItem, ct)).Items).TrimEnd());
+            return ExitCode.Ok;
+        });
+}

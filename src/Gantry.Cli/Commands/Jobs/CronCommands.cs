@@ -1,0 +1,60 @@
+using System.CommandLine;
+using System.Globalization;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Jobs;
+
+/// <summary><c>gantry cron …</c></summary>
+internal static class CronCommands
+{
+    public static Command Create(SharedArguments parts) => new Command("cron", "Manage the schedules of jobs").With(
+        CreateLs(parts),
+        JobCommands.CreateRun(parts, "trigger", "Run a scheduled job now, independently of its schedule, and wait until it has finished"),
+        CreateSuspend(parts, "suspend", "Suspend the schedules of one or more jobs, until you resume them with 'gantry cron resume'"),
+        CreateSuspend(parts, "resume", "Resume the suspended schedules of one or more jobs. Runs that were missed in the meantime are skipped"),
+        JobCommands.CreateHistory(parts));
+
+    private static Command CreateLs(SharedArguments parts)
+    {
+        var stack = parts.OfStack("Only show schedules of this stack");
+        return SharedArguments.List("List the schedules of jobs, with their next and last runs").With(stack).Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Of("jobs"), ("stack", session.Get(stack)), ("scheduled", "true")),
+            () => new ListCommandDefinition<JobItem>(Shape(), ApiJsonContext.Default.ListResponseJobItem, ApiJsonContext.Default.WatchEventJobItem),
+            ct));
+    }
+
+    private static TableDefinition<JobItem> Shape() => new(
+        ApiJsonContext.Default.JobItem,
+        job => job.Id.ToString(),
+        job => job.FullName,
+        [
+            new("NAME", (job, _) => job.FullName),
+            new("SCHEDULE", (job, _) => job.Schedule ?? ""),
+            new("TIME ZONE", (job, _) => job.TimeZone ?? ""),
+            new("NEXT RUN", (job, _) => NextOf(job)),
+            new("LAST RUN", (job, cell) => job.LastRun is { } run ? AgeFormatter.Ago(cell.Now, run.StartedAt ?? run.CreatedAt) : ""),
+            new("LAST RESULT", (job, cell) => job.LastRun is { } run ? cell.Cut($"{run.State}".ToLowerInvariant() + (run.Reason is null ? "" : $": {run.Reason}"), 60) : ""),
+        ],
+        JobTableDefinition.Filters);
+
+    private static string NextOf(JobItem job) =>
+        job.IsSuspended ? "suspended" : job.NextRun is { } next ? $"{next:yyyy-MM-dd HH:mm zzz}{ClockChange(job)}" : "";
+
+    private static string ClockChange(JobItem job) => job.ClockChangeRuns is [var first, ..] runs
+        ? string.Create(CultureInfo.InvariantCulture, $" (clocks change on {first:d MMM}: runs at {string.Join(", ", runs.Select(r => $"{r:HH:mm}"))})")
+        : "";
+
+    private static Command CreateSuspend(SharedArguments parts, string verb, string description)
+    {
+        var services = SharedArguments.Several(parts.Service());
+        return new Command(verb, description).With(services, parts.Common.DryRun)
+            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(services), async service =>
+            {
+                var job = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("services", service, verb)), ApiJsonContext.Default.JobItem, ct);
+                session.Printer.Line(session.IsDryRun ? $"Would {verb} {job.FullName}." : job.FullName);
+                return ExitCode.Ok;
+            }, ct));
+    }
+}

@@ -1,0 +1,91 @@
+using System.Text.Json;
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Tasks;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Jobs;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Cli.Commands.Jobs;
+
+/// <summary>Shows what a command that runs once writes, until it has ended.</summary>
+internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
+{
+    /// <param name="exec">The command, for a container that waits for it; null when the container runs it itself.</param>
+    /// <returns>The exit code of the command.</returns>
+    public async Task<int> FollowAsync(ExecRequest? exec, CancellationToken ct)
+    {
+        try
+        {
+            var task = await UntilAsync(t => t.State >= (exec is null ? TaskState.Ready : TaskState.Running), ct);
+            if (exec is not null)
+                return await new ExecSession(session.Api, session.Environment, exec).RunAsync($"{task.Id}", ct);
+
+            await (task.Observed.State == TaskState.Ready
+                ? new ExecSession(session.Api, session.Environment, new ExecRequest([]) { Attach = true }).RunAsync($"{task.Id}", ct)
+                : ReadLogAsync(task, ct));
+            var ended = await UntilAsync(t => t.State.IsTerminal(), ct);
+            return ended.Observed.ExitCode ?? throw Failed(ended);
+        }
+        finally
+        {
+            // Nothing is left of an open container, nor of one whose user has interrupted it.
+            if (exec is not null || ct.IsCancellationRequested)
+                await CancelAsync();
+        }
+    }
+
+    // A worker of an earlier release does not wait for us, and no worker waits for long.
+    private Task<int> ReadLogAsync(TaskItem task, CancellationToken ct)
+    {
+        session.Printer.Warning("The container started before this command could attach to it. Its output is read from its log, which keeps only text.");
+        var style = new LogOutputOptions(ShowsTime: false, ShowsTask: false, IsRaw: false, IsJson: false);
+        return new LogReader(session, new LogQuery(Follow: true, null, null, null), style).RunAsync($"{task.Id}", isOfTask: true, ct);
+    }
+
+    /// <exception cref="CliException">The task has ended without having started.</exception>
+    private async Task<TaskItem> UntilAsync(Func<ObservedTaskStatus, bool> isReached, CancellationToken ct)
+    {
+        var said = TaskStatusMessages.NoNodeYet;
+        var path = ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("service", run.ServiceId.ToString()));
+        await foreach (var item in new ServerSentEventReader(session.Api, session.Time).ReadAsync(path, ct))
+        {
+            if (Read(item.EventType, item.Data) is not { } task)
+                continue;
+            if (task.Observed.StartedAt is null && task.Observed.State.IsTerminal())
+                throw Failed(task);
+            if (isReached(task.Observed))
+                return task;
+            if (task.Observed is { State: TaskState.Pending, Message: var message } && message != said)
+                session.Printer.Note($"{task.Name}: {said = message}");
+        }
+
+        throw new CliException(ExitCode.ExecFailed, $"The server closed the event stream before {run.Name} ended.", $"Check its state with: gantry job history {run.Stack}_{run.Service}");
+    }
+
+    private static CliException Failed(TaskItem task) => new(ExitCode.ExecFailed, $"{task.Name} failed: {task.Observed.Reason}");
+
+    private static TaskItem? Read(string type, string json) => type switch
+    {
+        "list" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.ListResponseTaskItem)?.Items is [.., var task] ? task : null,
+        "change" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventTaskItem)?.Item,
+        _ => null,
+    };
+
+    private async Task CancelAsync()
+    {
+        try
+        {
+            var path = ApiPathBuilder.Of("services", run.ServiceId.ToString(), "runs", "cancel");
+            await session.Api.CallAsync(ApiRequest.Post(path, new CancelJobRunsRequest(), ApiJsonContext.Default.CancelJobRunsRequest), ApiJsonContext.Default.JobItem, CancellationToken.None);
+        }
+        catch (CliException e) when (e.ExitCode != ExitCode.Unreachable)
+        {
+            // It has ended already.
+        }
+        catch (CliException e)
+        {
+            session.Printer.Note($"{run.Name} may still be running: {e.Message}");
+        }
+    }
+}

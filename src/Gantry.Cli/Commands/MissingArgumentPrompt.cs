@@ -1,0 +1,26 @@
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Commands;
+
+/// <summary>Asks for values that are not given as arguments.</summary>
+internal static class MissingArgumentPrompt
+{
+    /// <param name="option">What to use without a terminal.</param>
+    public static async Task<string> TextAsync(CommandContext session, string question, string option, CancellationToken ct)
+    {
+        if (!session.Environment.InIsTerminal)
+            throw CliException.Usage("Cannot ask for this value without a terminal.", $"Use {option}.");
+        session.Printer.Raw(question);
+        session.Printer.Flush();
+        return await session.Printer.ReadLineAsync(ct) ?? "";
+    }
+
+    /// <summary>Like <see cref="TextAsync"/>, without showing what is typed.</summary>
+    public static async Task<string> SecretAsync(CommandContext session, string question, string option, CancellationToken ct)
+    {
+        using var hidden = session.Environment.InIsTerminal ? Terminal.HideTyping(Terminal.StandardInput) : null;
+        var secret = await TextAsync(session, question, option, ct);
+        session.Printer.Line();
+        return secret;
+    }
+}

@@ -1,0 +1,22 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Cli.Commands.Nodes;
+
+internal static class JoinTokenTableDefinition
+{
+    public static TableDefinition<JoinTokenItem> Create() => new(
+        ApiJsonContext.Default.JoinTokenItem,
+        token => token.Id.ToString(),
+        token => token.Id.ToString(),
+        [
+            new("ID", (token, cell) => cell.Id(token.Id.ToString())),
+            new("ROLE", (token, _) => token.Role == NodeRole.Worker ? "worker" : "manager"),
+            new("USES LEFT", (token, _) => $"{token.UsesLeft}"),
+            new("EXPIRES", (token, cell) => token.ExpiresAt > cell.Now ? $"in {AgeFormatter.Short(token.ExpiresAt - cell.Now)}" : AgeFormatter.Ago(cell.Now, token.ExpiresAt)),
+            new("CREATED", (token, cell) => AgeFormatter.Ago(cell.Now, token.CreatedAt)),
+            new("BY", (token, _) => token.CreatedBy),
+        ],
+        new Dictionary<string, FilterKeyDefinition<JoinTokenItem>> { ["id"] = new(token => [token.Id.ToString()], FilterMatchMode.Beginning) });
+}

@@ -1,0 +1,69 @@
+using System.CommandLine;
+using Gantry.Cli.Output;
+using Gantry.Cli.Remote;
+
+namespace Gantry.Cli.Commands.Nodes;
+
+/// <summary><c>gantry node add</c>: adds a machine to the cluster over SSH.</summary>
+internal static class NodeAddCommand
+{
+    public static Command Create(SharedArguments parts)
+    {
+        var machine = new Argument<string>("[USER@]HOST[:PORT]") { Description = "SSH address of the machine, or a host in your SSH config. The user must be root or have sudo without a password" };
+        var name = TextOption.Create("--name", "Node name (default: hostname of the machine)", "NAME");
+        var role = new Option<string?>("--role") { Description = "Role of the node. Only worker is supported", HelpName = "ROLE", CompletionSources = { "worker" } };
+        var labels = new Option<string[]>("--label") { Description = "Node label; can be repeated", HelpName = "KEY=VALUE" };
+        var identity = TextOption.Create("--identity", "File with the SSH private key (default: the keys that ssh uses)", "FILE");
+        var options = new Option<string[]>("--ssh-option") { Description = "SSH option, as for ssh -o; can be repeated", HelpName = "KEY=VALUE" };
+        var hostKey = TextOption.Create("--host-key", "Expected fingerprint of the machine's host key (default: checked with your known_hosts and SSH config)", "SHA256:…");
+        var join = TextOption.Create("--join", "Address of the manager as seen from the new machine (default: the manager's advertised address)", "https://HOST:4000");
+        var binary = TextOption.Create("--binary", "gantry binary to copy to the machine, for example if it has another CPU architecture (default: the binary of this command)", "FILE");
+        var noInstall = new Option<bool>("--no-install") { Description = "Do not install Docker, nft or wg; fail if they are missing" };
+        return new Command("add", "Add a machine to the cluster over SSH: install Docker if needed, copy gantry to it, start the worker and join")
+            .With(machine, name, role, labels, identity, options, hostKey, join, binary, noInstall, parts.Common.DryRun, parts.Common.Quiet)
+            .Does(parts, async (session, ct) =>
+            {
+                if (session.Get(role) is { } other and not "worker")
+                    throw CliException.Usage($"--role {other}: must be worker.");
+                var target = SshTarget.Parse(session.Get(machine));
+                var settings = new SshSettings(session.Get(identity), session.All(options), session.Environment.InIsTerminal);
+                settings.Refuse();
+                var request = new NodeAddOptions(
+                    session.Get(name) is { } given ? NodeOptionParser.ParseName(given) : null,
+                    session.Get(join) is { } address ? NodeOptionParser.ParseManagerAddress("--join", address).ToString().TrimEnd('/') : null,
+                    !session.Get(noInstall),
+                    LabelsOf(session.All(labels)),
+                    await BinaryUpload.OfAsync(session.Get(binary), ct));
+                var folder = Directory.CreateTempSubdirectory("gantry-node-add-");
+                try
+                {
+                    if (session.Get(hostKey) is { } fingerprint)
+                        settings = await SshHostKeyReader.AcceptAsync(target, settings, fingerprint, folder.FullName, ct);
+                    return await new RemoteNodeInstaller(session, new RemoteShell(target, settings), request).RunAsync(ct);
+                }
+                finally
+                {
+                    folder.Delete(recursive: true);
+                }
+            });
+    }
+
+    private static SortedDictionary<string, string> LabelsOf(IReadOnlyList<string> texts)
+    {
+        var labels = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var text in texts)
+        {
+            if (text.Split('=', 2) is not [{ Length: > 0 } key, var value])
+                throw CliException.Usage($"Invalid label '{text}' for --label.", "Use KEY=VALUE.");
+            labels[key] = value;
+        }
+
+        return labels;
+    }
+}
+
+/// <summary>Options of <c>gantry node add</c>.</summary>
+/// <param name="Name">Null: the machine's hostname.</param>
+/// <param name="Join">The manager's address as seen from that machine; null: the manager's own advertised address.</param>
+/// <param name="MayInstall">False: missing software is reported instead of installed.</param>
+internal sealed record NodeAddOptions(string? Name, string? Join, bool MayInstall, IReadOnlyDictionary<string, string> Labels, BinaryUpload Binary);

@@ -1,0 +1,108 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Tasks;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Cli.Commands.Nodes;
+
+/// <summary><c>gantry node …</c></summary>
+internal static class NodeCommands
+{
+    public static Command Create(SharedArguments parts) =>
+        new Command("node", "Manage nodes").With(
+            CreateLs(parts),
+            CreateInspect(parts),
+            TaskListCommands.CreateNodePs(parts),
+            NodeAddCommand.Create(parts),
+            NodeTopCommand.Create(parts),
+            CreateUpdate(parts),
+            NodeLabelCommand.Create(parts),
+            NodeAvailabilityCommands.CreateCordon(parts),
+            NodeAvailabilityCommands.CreateUncordon(parts),
+            NodeDrainCommand.Create(parts),
+            NodeRemovalCommands.CreateDeclareLost(parts),
+            NodeRemovalCommands.CreateRm(parts),
+            JoinTokenCommands.Create(parts));
+
+    public static ListCommandDefinition<NodeItem> Listing() => new(NodeTableDefinition.Create(), ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem);
+
+    /// <summary>Sends a user's changes to a node.</summary>
+    public static async Task<NodeItem> UpdateAsync(CommandContext session, string node, NodeUpdateRequest request, CancellationToken ct)
+    {
+        var named = await NodeNameResolver.ResolvedAsync(session, node, ct);
+        return await session.Api.CallAsync(
+            ApiRequest.Post(session.ChangePath("nodes", named, "update"), request, ApiJsonContext.Default.NodeUpdateRequest), ApiJsonContext.Default.NodeItem, ct);
+    }
+
+    public static void Print(CommandContext session, NodeItem item) =>
+        session.Printer.Line(session.IsQuiet ? item.Id.ToString() : $"{item.Name} {(session.IsDryRun ? "would be" : "is")} {Decided(item)}.");
+
+    private static Command CreateLs(SharedArguments parts)
+    {
+        return SharedArguments.List("List nodes").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.Of("nodes"), Listing, ct));
+    }
+
+    private static Command CreateInspect(SharedArguments parts)
+    {
+        var nodes = SharedArguments.Several(parts.Node());
+        return new Command("inspect", "Show details of one or more nodes").With(nodes).Inspects(parts)
+            .Does(parts, async (session, ct) =>
+            {
+                var names = await Task.WhenAll(session.Get(nodes).Select(name => NodeNameResolver.ResolvedAsync(session, name, ct)));
+                return await session.InspectAsync("nodes", names, Listing, ApiJsonContext.Default.NodeItem, ct);
+            });
+    }
+
+    private static Command CreateUpdate(SharedArguments parts)
+    {
+        var node = parts.Node();
+        var availability = new Option<string?>("--availability")
+        {
+            Description = "active: accept new tasks; pause: accept no new tasks; drain: also move the running tasks to other nodes",
+            HelpName = "WHAT",
+            CompletionSources = { "active", "pause", "drain" },
+        };
+        var labelAdd = new Option<string[]>("--label-add") { Description = "Add or update a label", HelpName = "KEY=VALUE" };
+        var labelRemove = new Option<string[]>("--label-rm") { Description = "Remove a label", HelpName = "KEY" };
+        return new Command("update", "Update the availability and labels of a node").With(node, availability, labelAdd, labelRemove, parts.Common.DryRun, parts.Common.Quiet)
+            .Does(parts, async (session, ct) =>
+            {
+                var request = new NodeUpdateRequest(
+                    AvailabilityOf(session.Get(availability)),
+                    LabelsOf(session.All(labelAdd)),
+                    session.All(labelRemove) is { Count: > 0 } removed ? removed : null);
+                if (request == new NodeUpdateRequest())
+                    throw CliException.Usage("No changes given.", "Use --availability, --label-add or --label-rm.");
+                Print(session, await UpdateAsync(session, session.Get(node), request, ct));
+                return ExitCode.Ok;
+            });
+    }
+
+    private static string Decided(NodeItem node)
+    {
+        var availability = node.Availability switch
+        {
+            NodeAvailability.Pause => "paused",
+            NodeAvailability.Drain => "draining",
+            NodeAvailability.Active or NodeAvailability.Unrecognized => node.Availability.ToString().ToLowerInvariant(),
+            _ => throw new InvalidOperationException($"Unknown availability: {node.Availability}."),
+        };
+        return node.Labels.Count == 0 ? availability : $"{availability}, labels {string.Join(", ", LabelFormatter.Of(node.Labels))}";
+    }
+
+    private static NodeAvailability? AvailabilityOf(string? text) => text switch
+    {
+        null => null,
+        "active" => NodeAvailability.Active,
+        "pause" => NodeAvailability.Pause,
+        "drain" => NodeAvailability.Drain,
+        _ => throw CliException.Usage($"--availability {text}: must be active, pause or drain."),
+    };
+
+    private static Dictionary<string, string>? LabelsOf(IReadOnlyList<string> pairs) => pairs.Count == 0
+        ? null
+        : pairs.Select(p => p.Split('=', 2)).GroupBy(p => p[0]).ToDictionary(g => g.Key, g => g.Last() is [_, var value] ? value : "");
+}

@@ -1,0 +1,83 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Nodes;
+
+/// <summary>Follows the drain of a node until no task is left on it, and prints once for each task what it is waiting for.</summary>
+internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
+{
+    private readonly string _path = ApiPathBuilder.Of("nodes", node.Id.ToString(), "leaving");
+    private readonly SortedDictionary<string, DrainBlockingTask> _left = [];
+    private readonly Dictionary<string, string> _told = [];
+
+    /// <summary>The tasks still on the node, then those that have left it but have no new node yet.</summary>
+    public IReadOnlyList<DrainBlockingTask> Left => [.. _left.Values.OrderBy(t => t.IsGone).ThenBy(t => t.Task, StringComparer.Ordinal)];
+
+    /// <returns>Completes when the node is empty.</returns>
+    public async Task RunAsync(CancellationToken ct)
+    {
+        await foreach (var item in new ServerSentEventReader(session.Api, session.Time).ReadAsync(_path, ct))
+        {
+            if (item.EventType == "list")
+                Take(Read(item.Data, ApiJsonContext.Default.ListResponseDrainBlockingTask));
+            else if (item.EventType == "change")
+                Take(Read(item.Data, ApiJsonContext.Default.WatchEventDrainBlockingTask));
+            else
+                continue;
+            Print();
+            if (_left.Values.All(t => t.IsGone))
+                return;
+        }
+
+        throw new CliException(ExitCode.Error, $"The server closed the event stream of node {node.Name} before the node was empty.", $"Follow the drain again with: gantry node drain {node.Name}");
+    }
+
+    /// <summary>Fetches the remaining tasks; returns the last known ones if the server cannot be reached.</summary>
+    public async Task<IReadOnlyList<DrainBlockingTask>> RefreshAsync(CancellationToken ct)
+    {
+        try
+        {
+            Take(await session.Api.GetAsync(_path, ApiJsonContext.Default.ListResponseDrainBlockingTask, ct));
+        }
+        catch (CliException)
+        {
+            // The timeout is the important message, and does not depend on the server.
+        }
+
+        return Left;
+    }
+
+    private static T Read<T>(string json, JsonTypeInfo<T> type) =>
+        JsonSerializer.Deserialize(json, type) ?? throw new CliException(ExitCode.Error, "The server sent an event without data.");
+
+    private void Take(ListResponse<DrainBlockingTask> list)
+    {
+        _left.Clear();
+        foreach (var task in list.Items)
+            _left[task.Id.ToString()] = task;
+    }
+
+    private void Take(WatchEvent<DrainBlockingTask> change)
+    {
+        if (change.Item is { } task)
+            _left[change.Id] = task;
+        else
+            _left.Remove(change.Id);
+    }
+
+    private void Print()
+    {
+        if (session.IsQuiet)
+            return;
+        foreach (var task in Left.Where(t => !t.IsGone && _told.GetValueOrDefault(t.Task) != t.Why))
+        {
+            _told[task.Task] = task.Why;
+            session.Printer.Line($"{task.Task}: {task.Why}");
+        }
+
+        session.Printer.Flush();
+    }
+}

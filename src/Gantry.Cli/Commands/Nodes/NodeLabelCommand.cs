@@ -1,0 +1,41 @@
+using System.CommandLine;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Nodes;
+
+/// <summary><c>gantry node label</c>, with kubectl's syntax: <c>zone=eu</c> sets a label, <c>zone-</c> removes it.</summary>
+internal static class NodeLabelCommand
+{
+    public static Command Create(SharedArguments parts)
+    {
+        var node = parts.Node();
+        var labels = new Argument<string[]>("LABEL") { Description = "KEY=VALUE sets a label, KEY- removes it", Arity = ArgumentArity.OneOrMore };
+        return new Command("label", "Set or remove labels of a node").With(node, labels, parts.Common.DryRun, parts.Common.Quiet)
+            .Does(parts, async (session, ct) =>
+            {
+                NodeCommands.Print(session, await NodeCommands.UpdateAsync(session, session.Get(node), RequestOf(session.Get(labels)), ct));
+                return ExitCode.Ok;
+            });
+    }
+
+    private static NodeUpdateRequest RequestOf(IReadOnlyList<string> texts)
+    {
+        var set = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var removed = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var text in texts)
+        {
+            // A value may end with a dash, so the first of both signs decides.
+            if (text.Split('=', 2) is [{ Length: > 0 } key, var value])
+                set[key] = value;
+            else if (text is [.. { Length: > 0 } gone, '-'] && !text.Contains('='))
+                removed.Add(gone);
+            else
+                throw CliException.Usage($"Invalid label '{text}'.", "Use KEY=VALUE to set a label, or KEY- to remove it.");
+        }
+
+        return set.Keys.FirstOrDefault(removed.Contains) is { } both
+            ? throw CliException.Usage($"The label '{both}' is both set and removed.", "Use only one of them.")
+            : new NodeUpdateRequest(LabelAdd: set.Count > 0 ? set : null, LabelRemove: removed.Count > 0 ? [.. removed] : null);
+    }
+}

@@ -1,0 +1,31 @@
+using Gantry.Cli.Commands.Usage;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Nodes;
+
+/// <summary>Columns for the load of nodes: usage as last reported by the worker, reservations as the scheduler counts them.</summary>
+internal static class NodeLoadTableDefinition
+{
+    public static TableDefinition<NodeItem> Create() => NodeTableDefinition.Create() with
+    {
+        Columns =
+        [
+            new("NAME", (node, _) => node.Name),
+            new("STATUS", (node, _) => NodeTableDefinition.Status(node)),
+            new("CPU", (node, _) => $"{node.Usage.CpuShare:0%} of {node.Facts.Cpus}"),
+            new("CPU RESERVED", (node, _) => $"{node.Held.CpuNanos / 1e9:0.##}"),
+            new("MEMORY", (node, _) => $"{ByteSizeFormatter.Text(node.Usage.MemoryUsedBytes)} / {ByteSizeFormatter.Text(node.Facts.MemoryBytes)}"),
+            new("MEMORY %", (node, _) => Share(node.Usage.MemoryUsedBytes, node.Facts.MemoryBytes)),
+            new("MEMORY RESERVED", (node, _) => ByteSizeFormatter.Text(node.Held.MemoryBytes)),
+            new("DISK", (node, _) => $"{ByteSizeFormatter.Text(node.Usage.DiskUsedBytes)} / {ByteSizeFormatter.Text(node.Facts.DiskBytes)}"),
+            new("LOAD", (node, _) => $"{node.Usage.LoadOneMinute:0.00}"),
+            new("TASKS", (node, _) => $"{node.Tasks}"),
+            new("NET IO", (node, _) => node.Usage.Io is { } io ? ResourceUsageCellFormatter.Of(io.ReceivedBytesPerSecond, io.SentBytesPerSecond) : "-"),
+            new("DISK IO", (node, _) => node.Usage.Io is { } io ? ResourceUsageCellFormatter.Of(io.ReadBytesPerSecond, io.WrittenBytesPerSecond) : "-"),
+            new("CPU LAST HOUR", (node, _) => Sparkline.Text(node.CpuLastHour, Math.Max(1, node.Facts.Cpus))),
+        ],
+    };
+
+    private static string Share(long used, long all) => all == 0 ? "-" : $"{(double)used / all:0%}";
+}

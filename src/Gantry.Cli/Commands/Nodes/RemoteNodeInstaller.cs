@@ -1,0 +1,196 @@
+using System.Text;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Cli.Remote;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Cli.Commands.Nodes;
+
+/// <summary>
+/// Adds a machine to the cluster, step by step. Each step is reported when done and is idempotent: after a failure, run
+/// the whole command again.
+/// </summary>
+internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell shell, NodeAddOptions request)
+{
+    private const int TokenSeconds = 600;
+    private const int JoinSeconds = 45;
+    private const string Again = "Fix the problem, then run the same command again: completed steps are skipped.";
+
+    private static readonly TimeSpan Short = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan InstallWithin = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan CopyWithin = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
+
+    public async Task<int> RunAsync(CancellationToken ct)
+    {
+        // First, so that nothing is changed on the machine if the cluster does not respond.
+        var nodes = await NodesAsync(ct);
+        var machine = RemoteMachine.Parse(await shell.RunAsync(RemoteScript.Inspect, [], null, throughSudo: false, Short, "Check that its login shell is a POSIX shell.", ct));
+        Refuse(machine, nodes);
+        PrintStep("look", $"{machine.System}, {machine.Architecture}, {(machine.EngineVersion.Length > 0 ? $"engine {machine.EngineVersion}" : "no engine")}");
+
+        await EngineAsync(machine, ct);
+        await BinaryAsync(machine, ct);
+        if (session.IsDryRun)
+        {
+            PrintStep("start", $"would start gantry worker {(machine.HasSystemd ? "with systemd" : "without systemd")} and join the cluster with a new token");
+            return ExitCode.Ok;
+        }
+
+        var node = await ReadyAsync(await JoinAsync(machine, ct), ct);
+        if (request.Labels.Count > 0)
+            node = await NodeCommands.UpdateAsync(session, node.Id.ToString(), new NodeUpdateRequest(LabelAdd: request.Labels), ct);
+        PrintStep("ready", $"{node.Name} ({node.Id}) at {node.Address}{(node.Labels.Count > 0 ? $", with {string.Join(", ", LabelFormatter.Of(node.Labels))}" : "")}");
+        if (session.IsQuiet)
+            session.Printer.Line(node.Id.ToString());
+        return ExitCode.Ok;
+    }
+
+    private async Task<IReadOnlyList<NodeItem>> NodesAsync(CancellationToken ct) =>
+        (await session.Api.GetAsync(ApiPathBuilder.Of("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)).Items;
+
+    private void Refuse(RemoteMachine machine, IReadOnlyList<NodeItem> nodes)
+    {
+        var where = shell.Target;
+        if (machine.Os != "Linux")
+            throw new CliException(ExitCode.Error, $"{where} runs {machine.Os}, but nodes must run Linux.");
+        if (machine.Node is { } id && nodes.FirstOrDefault(n => n.Id == id) is { } known)
+        {
+            throw new CliException(
+                ExitCode.Conflict, $"{where} is already a node: {known.Name} ({known.Id}), {known.State}. Nothing was changed.",
+                known.State == NodeState.Ready ? $"Change its labels with gantry node label {known.Name}; remove it with gantry node drain and gantry node rm." : "Run gantry doctor on that machine to see what is wrong.");
+        }
+
+        if (machine.Node is { } strange)
+        {
+            throw new CliException(
+                ExitCode.Conflict, $"{where} has data of node {strange}, which is not in this cluster: the node belongs to another cluster or was removed. Nothing was changed.",
+                "If this data is no longer needed, stop gantry and run rm -r /var/lib/gantry on that machine, then retry.");
+        }
+
+        if (machine.HasServer)
+            throw new CliException(ExitCode.Conflict, $"{where} already runs a gantry server with its own worker. Nothing was changed.", "Use another machine, or stop that server and move its data directory /var/lib/gantry away.");
+        if (request.Name is { } name && nodes.Any(n => n.Name == name))
+            throw new CliException(ExitCode.Conflict, $"A node named '{name}' already exists. Nothing was changed.", "Choose another name with --name.");
+        if (machine.Root == "no")
+            throw new CliException(ExitCode.Error, $"The user at {where} is not root and cannot use sudo without a password.", "Log in as root@…, or allow sudo: echo 'USER ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/gantry");
+        if (request.Binary.Architecture is { } ours && ours != machine.Architecture)
+            throw new CliException(ExitCode.Error, $"{where} has architecture {machine.Architecture}, but this gantry binary is for {ours}.", $"Pass a binary for {machine.Architecture} with --binary FILE.");
+    }
+
+    private async Task EngineAsync(RemoteMachine machine, CancellationToken ct)
+    {
+        if (machine.IsReadyForTasks)
+        {
+            PrintStep("docker", "already installed");
+            return;
+        }
+
+        var missing = machine.EngineVersion.Length > 0 ? "the nft or the wg command" : "a running Docker Engine";
+        if (!request.MayInstall)
+            throw new CliException(ExitCode.Error, $"{shell.Target} is missing {missing}, and --no-install is set.", "Install it on that machine: apt-get install docker.io nftables wireguard-tools (dnf install moby-engine nftables wireguard-tools, apk add docker nftables wireguard-tools-wg). Or remove --no-install.");
+        if (machine.Installer.Length == 0)
+            throw new CliException(ExitCode.Error, $"{shell.Target} is missing {missing}, and has no apt-get, dnf or apk to install it.", "Install Docker Engine 20.10 or newer, nft and wg manually. " + Again);
+        if (session.IsDryRun)
+        {
+            PrintStep("docker", $"would install the missing packages with {machine.Installer} and start Docker");
+            return;
+        }
+
+        var version = await shell.RunAsync(
+            RemoteScript.InstallDocker, [machine.Installer], null, machine.ThroughSudo, InstallWithin,
+            $"Install Docker on that machine manually (the distribution's package, or docs.docker.com/engine/install). {Again}", ct);
+        PrintStep("docker", $"{version.Split('\n')[^1]}, installed and started");
+    }
+
+    private async Task BinaryAsync(RemoteMachine machine, CancellationToken ct)
+    {
+        var binary = request.Binary;
+        if (machine.BinaryHash == binary.Hash)
+        {
+            PrintStep("binary", "already up to date");
+            return;
+        }
+
+        if (session.IsDryRun)
+        {
+            PrintStep("binary", $"would copy {ByteSizeFormatter.Text(binary.Bytes)} to /usr/local/bin/gantry");
+            return;
+        }
+
+        await using var file = File.OpenRead(binary.Path);
+        await shell.RunAsync(
+            RemoteScript.PutBinary, [binary.Hash], file, machine.ThroughSudo, CopyWithin, $"Check that the disk of /usr/local/bin has free space and that the binary is for {machine.Architecture}. {Again}", ct);
+        PrintStep("binary", $"/usr/local/bin/gantry, {ByteSizeFormatter.Text(binary.Bytes)} copied");
+    }
+
+    private async Task<NodeId> JoinAsync(RemoteMachine machine, CancellationToken ct)
+    {
+        var made = await session.Api.CallAsync(
+            ApiRequest.Post(ApiPathBuilder.Of("join-tokens"), new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds), ApiJsonContext.Default.CreateJoinTokenRequest), ApiJsonContext.Default.NewJoinToken, ct);
+        var manager = request.Join ?? made.Managers[0];
+        try
+        {
+            var script = machine.HasSystemd ? RemoteScript.StartWithSystemd : RemoteScript.StartWithoutSystemd;
+            using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{made.Text}\n{(machine.HasSystemd ? RemoteScript.Text("gantry-worker.service") : "")}"));
+            await shell.RunAsync(script, [manager, request.Name ?? ""], input, machine.ThroughSudo, Short, Again, ct);
+            PrintStep("start", machine.HasSystemd
+                ? "gantry-worker.service, enabled at boot"
+                : "gantry worker, log in /var/log/gantry-worker.log; there is no systemd, so configure your init system to run 'gantry worker' at boot");
+            var id = await shell.RunAsync(
+                RemoteScript.AwaitJoin, [$"{JoinSeconds}"], null, machine.ThroughSudo, Short + TimeSpan.FromSeconds(JoinSeconds),
+                $"Check that the machine can reach {manager}: run gantry doctor --manager {manager} on it. Use --join to set another address. {Again}", ct);
+            PrintStep("join", $"{manager}, with a single-use token");
+            return NodeId.Parse(id.Split('\n')[^1].Trim());
+        }
+        catch
+        {
+            await RevokeAsync(made.Token.Id);
+            throw;
+        }
+    }
+
+    // Also after an interruption: an unused token must not stay valid.
+    private async Task RevokeAsync(JoinTokenId token)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5), session.Time);
+        try
+        {
+            await session.Api.SendAsync(ApiRequest.Delete(ApiPathBuilder.Of("join-tokens", token.ToString())), patience.Token);
+        }
+        catch (Exception e) when (e is CliException or OperationCanceledException)
+        {
+            session.Printer.Warning($"The join token {token} could not be revoked; it expires in ten minutes.");
+        }
+    }
+
+    private async Task<NodeItem> ReadyAsync(NodeId id, CancellationToken ct)
+    {
+        var start = session.Time.GetTimestamp();
+        while (true)
+        {
+            var node = (await NodesAsync(ct)).FirstOrDefault(n => n.Id == id);
+            if (node is { State: NodeState.Ready })
+                return node;
+            if (session.Time.GetElapsedTime(start) > ReadyWithin)
+            {
+                throw new CliException(
+                    ExitCode.TimedOut, $"{shell.Target} joined as {node?.Name ?? id.ToString()}, but is not ready after {ReadyWithin.TotalSeconds:0} s: {node?.Problem ?? $"it is {node?.State}"}.",
+                    "Run gantry doctor on that machine to see what is wrong.");
+            }
+
+            await Task.Delay(AskAgainAfter, session.Time, ct);
+        }
+    }
+
+    private void PrintStep(string step, string text)
+    {
+        if (session.IsQuiet)
+            return;
+        session.Printer.Line($"{step,-8}{TerminalTextSanitizer.Of(text)}");
+        session.Printer.Flush();
+    }
+}

@@ -1,0 +1,18 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Registries;
+
+internal static class RegistryTableDefinition
+{
+    public static TableDefinition<RegistryItem> Create() => new(
+        ApiJsonContext.Default.RegistryItem,
+        registry => registry.Host,
+        registry => registry.Host,
+        [
+            new("HOST", (registry, _) => registry.Host),
+            new("USERNAME", (registry, _) => registry.Username),
+            new("UPDATED", (registry, cell) => AgeFormatter.Ago(cell.Now, registry.UpdatedAt)),
+        ],
+        new Dictionary<string, FilterKeyDefinition<RegistryItem>> { ["host"] = new(registry => [registry.Host]) });
+}

@@ -1,0 +1,45 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Services;
+
+namespace Gantry.Cli.Commands.Services;
+
+internal static class ServiceTableDefinition
+{
+    public static TableDefinition<ServiceItem> Create() => new(
+        ApiJsonContext.Default.ServiceItem,
+        service => service.Id.ToString(),
+        service => service.FullName,
+        [
+            new("ID", (service, cell) => cell.Id(service.Id.ToString())),
+            new("NAME", (service, _) => service.FullName),
+            new("MODE", (service, _) => ModeOf(service)),
+            new("REPLICAS", (service, _) => $"{service.InService}/{service.Wanted}"),
+            new("IMAGE", (service, _) => service.Image),
+            new("PORTS", (service, _) => string.Join(", ", service.Ports)),
+            new("STATE", StateText),
+            new("REVISION", (service, _) => $"{service.Revision}", IsWide: true),
+            new("OVERRIDES", (service, _) => string.Join("; ", service.Overrides), IsWide: true),
+            new("UPDATED", (service, cell) => AgeFormatter.Ago(cell.Now, service.UpdatedAt), IsWide: true),
+        ],
+        new Dictionary<string, FilterKeyDefinition<ServiceItem>>
+        {
+            ["id"] = new(service => [service.Id.ToString()], FilterMatchMode.Beginning),
+            ["name"] = new(service => [service.FullName, service.Name], FilterMatchMode.Part),
+            ["stack"] = new(service => [service.Stack]),
+            ["mode"] = new(service => [ModeOf(service)]),
+            ["state"] = new(service => [service.State]),
+            ["image"] = new(service => [service.Image, ImageReferenceParser.NameOf(service.Image)]),
+            ["label"] = new(service => LabelFormatter.Filtered(service.Spec.Labels)),
+        });
+
+    private static string ModeOf(ServiceItem service) => (service.Mode.IsGlobal ? "global" : "replicated") + (service.Mode.IsJob ? " job" : "");
+
+    private static string StateText(ServiceItem service, TableCellContext<ServiceItem> cell)
+    {
+        var overridden = service.Overrides.Count > 0 ? " (overridden)" : "";
+        return service.Blocked is { } blocked
+            ? $"{service.State}{overridden}: {cell.Cut(blocked, 60)}"
+            : service.State + overridden;
+    }
+}

@@ -1,0 +1,113 @@
+using System.Collections.ObjectModel;
+using System.Text.Json;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands;
+
+/// <summary>Formats a plan for people: what is created, replaced, updated in place and removed, why, and on which node.</summary>
+internal static class StackChangePlanFormatter
+{
+    /// <summary>Prints the plan in the format of <c>-o</c>.</summary>
+    public static void PrintAs(CommandContext session, StackChangeResponse answer)
+    {
+        var form = session.Form();
+        switch (form)
+        {
+            case OutputFormat.Json:
+                session.Printer.Line(JsonFormatter.Of(answer, ApiJsonContext.Default.StackChangeResponse));
+                break;
+            case OutputFormat.JsonLines:
+                session.Printer.Line(JsonFormatter.Of(answer, ApiJsonContext.Default.StackChangeResponse, isIndented: false));
+                break;
+            case OutputFormat.Yaml:
+                session.Printer.Line(JsonToYamlConverter.Of(answer, ApiJsonContext.Default.StackChangeResponse));
+                break;
+            case OutputFormat.Names or OutputFormat.Ids:
+                foreach (var service in answer.Plan.Services.Where(s => s.Kind != PlannedChangeType.None))
+                    session.Printer.Line($"{answer.Plan.Stack}_{service.Service}");
+                break;
+            case OutputFormat.Template { Text: { IsTable: false } template }:
+                session.Printer.Line(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(answer, ApiJsonContext.Default.StackChangeResponse)));
+                break;
+            case OutputFormat.Table table:
+                Print(session.Printer, answer.Plan, answer.Warnings, showsUnchanged: table.IsWide);
+                break;
+            default:
+                throw CliException.Usage("A plan cannot be printed as a table.", "Remove 'table' from --format, or use -o json to see all fields.");
+        }
+    }
+
+    public static void Print(Printer printer, StackChangePlan plan, IReadOnlyList<string> warnings, bool showsUnchanged = false)
+    {
+        var from = plan.FromRevision == 0 ? "new" : $"revision {plan.FromRevision}";
+        printer.Line($"Stack {plan.Stack} ({from})");
+        foreach (var service in plan.Services.Where(s => showsUnchanged || s.Kind != PlannedChangeType.None))
+            PrintService(printer, service);
+        PrintResources(printer, "network", plan.Networks, showsUnchanged);
+        PrintResources(printer, "volume", plan.Volumes, showsUnchanged);
+        foreach (var warning in warnings)
+            printer.WarningLine(warning);
+        printer.Line(Summary(plan));
+    }
+
+    public static string Summary(StackChangePlan plan)
+    {
+        if (plan.IsEmpty)
+            return "No changes.";
+        var kinds = plan.Services.Select(s => s.Kind)
+            .Concat(plan.Networks.Select(n => n.Kind))
+            .Concat(plan.Volumes.Select(v => v.Kind))
+            .ToList();
+        return $"Plan: {Count(PlannedChangeType.Create)} to create, {Count(PlannedChangeType.Replace)} to replace, " +
+            $"{Count(PlannedChangeType.Update)} to update in place, {Count(PlannedChangeType.Remove)} to remove.";
+
+        int Count(PlannedChangeType kind) => kinds.Count(k => k == kind);
+    }
+
+    private static void PrintService(Printer printer, PlannedServiceChange service)
+    {
+        printer.Line($"{Symbol(printer, service.Kind)} service {service.Service}");
+        foreach (var reason in service.Reasons)
+            printer.Line($"        {TerminalTextSanitizer.Of(reason)}");
+        if (service.MissingImage is { } image)
+            printer.Line($"        image {TerminalTextSanitizer.Of(image.Image)} ({ByteSizeFormatter.Text(image.Bytes)}) will be sent to {string.Join(", ", image.Nodes)}");
+        foreach (var task in service.Tasks.Where(t => t.Kind != PlannedChangeType.None))
+            printer.Line($"      {Symbol(printer, task.Kind)} {TaskLine(service, task)}");
+    }
+
+    private static string TaskLine(PlannedServiceChange service, PlannedTaskChange task)
+    {
+        var name = task.Slot > 0 ? $"{service.Service}.{task.Slot}" : service.Service;
+        if (task.Blocked is { } blocked)
+            return $"{name} cannot be scheduled: {TerminalTextSanitizer.Of(blocked)}";
+        return (task.FromNode, task.Node) switch
+        {
+            ({ } from, { } to) when from != to => $"{name} from {from} to {to}",
+            (_, { } to) => $"{name} on {to}",
+            ({ } from, null) => $"{name} on {from}",
+            _ => name,
+        };
+    }
+
+    private static void PrintResources(Printer printer, string kind, IReadOnlyList<PlannedResourceChange> changes, bool showsUnchanged)
+    {
+        foreach (var change in changes.Where(c => showsUnchanged || c.Kind != PlannedChangeType.None || c.Note is not null))
+        {
+            var note = change.Note is { } text ? $": {TerminalTextSanitizer.Of(text)}" : "";
+            printer.Line($"{Symbol(printer, change.Kind)} {kind} {change.Name}{note}");
+        }
+    }
+
+    // Four characters wide, as in terraform: -/+ is a removal and a creation.
+    private static string Symbol(Printer printer, PlannedChangeType kind) => kind switch
+    {
+        PlannedChangeType.Create => "  " + printer.Paint("+", Colour.Green),
+        PlannedChangeType.Replace => printer.Paint("-/+", Colour.Yellow),
+        PlannedChangeType.Update => "  " + printer.Paint("~", Colour.Yellow),
+        PlannedChangeType.Remove => "  " + printer.Paint("-", Colour.Red),
+        PlannedChangeType.None => "   ",
+        PlannedChangeType.Unrecognized => "  ?",
+        _ => throw new InvalidOperationException($"Unexpected type of change: {kind}."),
+    };
+}

@@ -1,0 +1,108 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Volumes;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Stacks;
+
+/// <summary><c>gantry deploy</c>, and <c>gantry stack deploy</c> with docker's flags.</summary>
+internal static class DeployCommand
+{
+    public static Command Create(SharedArguments parts) => Create(parts, "deploy", isDocker: false);
+
+    public static Command CreateAsStackDeploy(SharedArguments parts)
+    {
+        var command = Create(parts, "deploy", isDocker: true);
+        command.Aliases.Add("up");
+        return command;
+    }
+
+    private static Command Create(SharedArguments parts, string name, bool isDocker)
+    {
+        var stack = SharedArguments.Optional(parts.Stack(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var files = new StackFileOptions();
+        var prune = new Option<bool>("--prune")
+        {
+            Description = "Remove services that are no longer in the compose file (default). Use --prune=false to keep them",
+            DefaultValueFactory = _ => true,
+        };
+        var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
+        var resolve = ResolveImageOption.Create();
+        var build = new Option<bool>("--build") { Description = "Before the deploy, build the images of services that have `build:`, using Docker on this machine" };
+        var message = new Option<string?>("--message", "-m") { Description = "Description of this deployment, shown in 'gantry deployment ls'", HelpName = "TEXT" };
+        var planOnly = new Option<bool>("--plan") { Description = "Show the plan without deploying, like gantry plan" };
+        var allowEmpty = new Option<bool>("--allow-empty-volumes")
+        {
+            Description = "Deploy even if a service then starts without the data that it has in an anonymous volume",
+        };
+        var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
+        files.AddTo(command).With(stack, prune, strict, resolve, build, message, planOnly, allowEmpty, parts.Common.Yes).Changes(parts);
+        if (isDocker)
+        {
+            var withAuth = new Option<bool>("--with-registry-auth") { Description = "Ignored, because registry logins are always sent. Exists for compatibility with docker" };
+            command.Add(withAuth);
+        }
+
+        return command.Does(parts, (session, ct) =>
+        {
+            var request = new DeployRequestBuilder(
+                session, files, session.Get(stack), session.Get(prune), session.Get(strict), ResolveImageOption.Of(session.Get(resolve)), session.Get(message), session.Get(build));
+            return session.Get(planOnly) || session.IsDryRun
+                ? PlanCommand.RunAsync(session, request, detailedExitCode: false, ct)
+                : RunAsync(session, request, session.Get(allowEmpty), ct);
+        });
+    }
+
+    private static async Task<int> RunAsync(CommandContext session, DeployRequestBuilder intent, bool allowsEmptyVolumes, CancellationToken ct)
+    {
+        new ChangeSubmitter(session).CheckOptions();
+        var (stack, request) = await intent.GatherAsync(isDryRun: false, ct);
+        request = request with { AllowEmptyVolumes = allowsEmptyVolumes };
+        var path = ApiPathBuilder.Of("stacks", stack);
+        List<(string, string)> headers = [("Idempotency-Key", RandomNumberGenerator.GetHexString(32, lowercase: true))];
+        if (!session.Get(session.Common.Yes))
+        {
+            var dryRun = ApiRequest.Put(ApiPathBuilder.With(path, ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest);
+            var preview = await session.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
+
+            // Without a terminal, the server refuses the deploy and lists the copies.
+            if (session.Environment.InIsTerminal && session.Printer.IsTerminal && preview.Plan.Volumes.Any(v => v.Candidates.Count > 0))
+            {
+                if (!await VolumeHomeCommands.ChooseCopiesAsync(session, preview, ct))
+                    return ExitCode.Error;
+                preview = await session.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
+            }
+
+            if (!await AgreesAsync(session, preview, ct))
+                return ExitCode.Error;
+
+            // Apply exactly the plan that was confirmed: another deploy in between causes a conflict.
+            headers.Add(preview.Plan.FromTag is { } seen ? ("If-Match", $"\"{seen}\"") : ("If-None-Match", "*"));
+        }
+
+        return await new ChangeSubmitter(session).DeployAsync(ApiRequest.Put(path, request, ApiJsonContext.Default.DeployRequest) with { Headers = headers }, ct);
+    }
+
+    private static async Task<bool> AgreesAsync(CommandContext session, StackChangeResponse preview, CancellationToken ct)
+    {
+        var plan = preview.Plan;
+        var removed = plan.Services.Where(s => s.Kind == PlannedChangeType.Remove).Select(s => s.Service)
+            .Concat(plan.Volumes.Where(v => v.Kind == PlannedChangeType.Remove).Select(v => v.Name))
+            .ToList();
+        var isInteractive = session.Environment.InIsTerminal && session.Printer.IsTerminal;
+        if (!isInteractive)
+        {
+            return removed.Count == 0
+                ? true
+                : throw CliException.Usage(
+                    $"This deploy removes {string.Join(", ", removed)}. Cannot ask for confirmation without a terminal.",
+                    "Confirm with --yes, or keep the services with --prune=false.");
+        }
+
+        var replaces = plan.Services.Any(s => s.Kind == PlannedChangeType.Replace);
+        return (removed.Count == 0 && !replaces) || await ConfirmationPrompt.OfAsync(session, preview, $"Deploy {plan.Stack}?", ct);
+    }
+}

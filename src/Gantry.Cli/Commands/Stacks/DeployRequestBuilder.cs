@@ -1,0 +1,72 @@
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Compose;
+using Gantry.Model.Api;
+using Gantry.Model.Services;
+
+namespace Gantry.Cli.Commands.Stacks;
+
+/// <summary>The options of a deploy or plan. Gathering reads the files and builds the request.</summary>
+internal sealed class DeployRequestBuilder(
+    CommandContext session,
+    StackFileOptions options,
+    string? stack,
+    bool prune,
+    bool strict,
+    ImageTagResolutionMode resolveImage = ImageTagResolutionMode.Changed,
+    string? message = null,
+    bool builds = false)
+{
+    private readonly LocalImageUploader _images = new(session.Api);
+
+    private ComposeFileOptions Source => new(
+        session.All(options.Files),
+        session.All(options.EnvFiles),
+        session.All(options.Profiles),
+        stack ?? session.Get(options.ProjectName),
+        session.Get(options.ProjectDirectory),
+        session.Get(options.AllowOutside));
+
+    /// <param name="isDryRun">Images are not sent to the cluster.</param>
+    public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)
+    {
+        var gathered = Told(await new ComposeBundleGatherer(session.Environment).GatherWholeAsync(Source, ct));
+        if (builds && gathered is { Reading: ComposeReadResult.ValidStack(var stack, _), Bundle.ProjectDirectory: { } folder })
+        {
+            var images = await new ImageBuilder(session.Environment, session.IsQuiet).RunAsync(stack, folder, ct);
+            gathered = gathered with { Bundle = gathered.Bundle with { BuiltImages = images } };
+        }
+
+        if (gathered.Reading is ComposeReadResult.ValidStack read)
+        {
+            var wanted = read.Stack.Services.Where(s => gathered.Bundle.BuiltImages.ContainsKey(s.Name) || (resolveImage == ImageTagResolutionMode.Changed && MayBeLocal(s)));
+            gathered = gathered with { Bundle = await _images.AddToAsync(gathered.Bundle, [.. wanted], isDryRun, ct) };
+        }
+
+        var name = gathered.StackName ?? throw ComposeProblemReporter.Of((ComposeReadResult.ValidationFailure)gathered.Reading, gathered.Bundle);
+        return (name, new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage));
+    }
+
+    /// <inheritdoc cref="LocalImageUploader.WithUnsent"/>
+    public StackChangeResponse WithUnsentImages(StackChangeResponse plan) => plan with { Plan = _images.WithUnsent(plan.Plan) };
+
+    /// <summary>Like <see cref="GatherAsync"/>, but without registry logins, for commands that do not contact the server.</summary>
+    public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct)
+    {
+        var gatherer = new ComposeBundleGatherer(session.Environment);
+        var gathered = Told(await gatherer.GatherAsync(Source, ct));
+        return gathered with { ContentProblems = gatherer.ContentProblems(Source, gathered) };
+    }
+
+    private GatheredComposeBundle Told(GatheredComposeBundle gathered)
+    {
+        foreach (var note in gathered.Notes)
+            session.Printer.Note(TerminalTextSanitizer.Of(note));
+        return gathered;
+    }
+
+    /// <summary>Whether the client's docker may have the image that the file means.</summary>
+    private static bool MayBeLocal(ServiceSpec service) =>
+        !ImageReferenceParser.HasDigest(service.Container.Image) && !ImageReferenceParser.IsId(service.Container.Image)
+        && service.Container.PullPolicy != PullPolicy.Always && service.Build is not { IsOnlySource: true };
+}

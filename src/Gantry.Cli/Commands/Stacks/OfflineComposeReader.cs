@@ -1,0 +1,69 @@
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Compose;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Cli.Commands.Stacks;
+
+/// <summary>Reads compose files without a server, using the server's code.</summary>
+internal sealed class OfflineComposeReader(CommandContext session, StackFileOptions options, string? stack)
+{
+    public async Task<int> ValidateAsync(bool isStrict, bool isJson, CancellationToken ct)
+    {
+        var gathered = await GatherAsync(ct);
+        if (isJson)
+            return PrintReport(gathered, isStrict);
+        if (isStrict && gathered.Reading is ComposeReadResult.ValidStack read && read.Warnings.Any(w => w.Severity is ProblemSeverity.Warning))
+            throw ComposeProblemReporter.Of(read.Warnings, gathered.Bundle);
+        var accepted = Accepted(gathered);
+        var refusals = DeployRefusals(accepted.Stack, gathered);
+        foreach (var refusal in refusals)
+            session.Printer.Note($"A deploy would be rejected: {TerminalTextSanitizer.Of(refusal)}");
+        if (!session.Get(session.Common.Silent))
+            session.Printer.Line($"Stack {accepted.Stack.Name}: {Count(accepted.Stack.Services.Count(s => !PreDeployJob.Matches(s)), "service")}, {Verdict(accepted, refusals.Count > 0)}.");
+        return ExitCode.Ok;
+    }
+
+    private static List<string> DeployRefusals(StackSpec? stack, GatheredComposeBundle gathered) =>
+        stack is null ? [] : [.. UnsupportedFeatureDetector.Problems(stack), .. gathered.ContentProblems];
+
+    private static string Verdict(ComposeReadResult.ValidStack accepted, bool isRefusedLater)
+    {
+        var warnings = accepted.Warnings.Count(w => w.Severity is ProblemSeverity.Warning);
+        var found = warnings == 0 ? "no problems found" : $"no errors, {Count(warnings, "warning")}";
+        return isRefusedLater ? $"{found}, but a deploy would be rejected" : found;
+    }
+
+    private static string Count(int count, string thing) => $"{count} {thing}{(count == 1 ? "" : "s")}";
+
+    private int PrintReport(GatheredComposeBundle gathered, bool isStrict)
+    {
+        var (stack, found) = gathered.Reading switch
+        {
+            ComposeReadResult.ValidStack accepted => (accepted.Stack, accepted.Warnings),
+            ComposeReadResult.ValidationFailure refused => (null, refused.Problems),
+            _ => throw new InvalidOperationException($"Unexpected result of reading the compose files: {gathered.Reading.GetType().Name}."),
+        };
+        var report = ComposeValidationReport.Of(gathered.StackName, stack, isStrict ? [.. found.Select(AsStrict)] : found, gathered.Bundle, DeployRefusals(stack, gathered));
+        session.Printer.Line(JsonFormatter.Of(report, CliJsonContext.Default.ComposeValidationReport));
+        return report.Valid ? ExitCode.Ok : ExitCode.Validation;
+    }
+
+    private static ComposeProblem AsStrict(ComposeProblem problem) => problem.Severity is ProblemSeverity.Warning ? problem with { Severity = ProblemSeverity.Error } : problem;
+
+    public Task<GatheredComposeBundle> GatherAsync(CancellationToken ct) =>
+        new DeployRequestBuilder(session, options, stack, prune: true, strict: false).GatherOfflineAsync(ct);
+
+    /// <summary>Returns the stack and prints its warnings.</summary>
+    /// <exception cref="CliException">The files are invalid.</exception>
+    public ComposeReadResult.ValidStack Accepted(GatheredComposeBundle gathered)
+    {
+        if (gathered.Reading is ComposeReadResult.ValidationFailure refused)
+            throw ComposeProblemReporter.Of(refused, gathered.Bundle);
+        var accepted = (ComposeReadResult.ValidStack)gathered.Reading;
+        foreach (var warning in accepted.Warnings)
+            session.Printer.Note(TerminalTextSanitizer.Of(warning.ToString()));
+        return accepted;
+    }
+}

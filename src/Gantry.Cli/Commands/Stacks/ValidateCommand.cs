@@ -1,0 +1,34 @@
+using System.CommandLine;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Commands.Stacks;
+
+/// <summary><c>gantry validate</c>: checks compose files as a deploy would, but offline.</summary>
+internal static class ValidateCommand
+{
+    public static Command Create(SharedArguments parts)
+    {
+        var stack = SharedArguments.Optional(parts.Stack(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var files = new StackFileOptions();
+        var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
+        var command = new Command("validate", "Check compose files for errors. Works without a server");
+        var output = new Option<string?>("--output", "-o")
+        {
+            Description = "Output format: text, or json with the fields valid, stack and problems",
+            HelpName = "FORM",
+            CompletionSources = { "text", "json" },
+        };
+        return files.AddTo(command).With(stack, strict, output, parts.Common.Silent)
+            .Does(parts, (session, ct) =>
+            {
+                session.RefuseSilentOutput(output);
+                var isJson = session.Get(output) switch
+                {
+                    null or "text" => false,
+                    "json" => true,
+                    var other => throw CliException.Usage($"-o {other}: must be text or json."),
+                };
+                return new OfflineComposeReader(session, files, session.Get(stack)).ValidateAsync(session.Get(strict), isJson, ct);
+            });
+    }
+}

@@ -1,0 +1,51 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Cli.Commands.Tasks;
+
+/// <summary><c>gantry exec SERVICE|TASK CMD…</c></summary>
+internal static class ExecCommand
+{
+    public static Command Create(SharedArguments parts, bool isOfTask)
+    {
+        var subject = isOfTask ? parts.Task() : parts.Subject("SERVICE|TASK", "Task in which to run the command. For a service, one of its running tasks is used");
+        var words = new Argument<string[]>("CMD") { Description = "Command and arguments", Arity = ArgumentArity.OneOrMore };
+        var options = new ExecOptions();
+        var command = new Command("exec", "Run a command in a running container, and exit with the exit code of the command");
+        return options.AddTo(command).With(subject, words)
+            .Does(parts, async (session, ct) =>
+            {
+                var request = await options.RequestAsync(session, session.Get(words), ct);
+                var task = await TaskOfAsync(session, session.Get(subject), isOfTask, ct);
+                return await new ExecSession(session.Api, session.Environment, request).RunAsync(task, ct);
+            });
+    }
+
+    private static async Task<string> TaskOfAsync(CommandContext session, string subject, bool isOfTask, CancellationToken ct)
+    {
+        if (isOfTask)
+            return subject;
+        ListResponse<TaskItem> tasks;
+        try
+        {
+            var service = await session.Api.GetAsync(ApiPathBuilder.Of("services", subject), ApiJsonContext.Default.ServiceItem, ct);
+            tasks = await session.Api.GetAsync(
+                ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("service", service.Id.ToString())), ApiJsonContext.Default.ListResponseTaskItem, ct);
+        }
+        catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
+        {
+            return subject;
+        }
+
+        var running = tasks.Items.Where(t => t.Observed.State == TaskState.Running).OrderByDescending(t => t.InService).ThenBy(t => t.Slot).ToList();
+        return running.Count > 0
+            ? running[0].Id.ToString()
+            : throw new CliException(
+                ExitCode.ExecFailed,
+                $"No running task found for {subject}.",
+                $"Run gantry explain {subject} to see why.");
+    }
+}

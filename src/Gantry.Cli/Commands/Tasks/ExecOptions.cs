@@ -1,0 +1,77 @@
+using System.CommandLine;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Tasks;
+
+/// <summary>Options of <c>gantry exec</c>.</summary>
+internal sealed class ExecOptions
+{
+    private readonly Option<bool> _interactive = new("--interactive", "-i") { Description = "Pass standard input to the command (default: if it is a file or pipe)" };
+    private readonly Option<bool> _tty = new("--tty", "-t") { Description = "Allocate a terminal" };
+    private readonly Option<bool> _noTty = new("--no-tty", "-T") { Description = "Pass standard input without a terminal, as in docker compose exec" };
+    private readonly Option<bool> _detach = new("--detach", "-d") { Description = "Run in the background; output and exit code are discarded" };
+    private readonly Option<string?> _user = new("--user", "-u") { Description = "Run the command as this user: USER or USER:GROUP", HelpName = "USER" };
+    private readonly Option<string?> _workdir = new("--workdir", "-w") { Description = "Working directory in the container", HelpName = "FOLDER" };
+
+    private readonly Option<string[]> _env = new("--env", "-e")
+    {
+        Description = "Set an environment variable. With only NAME, the value is taken from this shell",
+        HelpName = "NAME=VALUE",
+    };
+
+    private readonly Option<string[]> _envFile = new("--env-file") { Description = "File with environment variables, one NAME=VALUE per line", HelpName = "FILE" };
+
+    public Command AddTo(Command command) => command.With(_interactive, _tty, _noTty, _detach, _user, _workdir, _env, _envFile);
+
+    /// <exception cref="CliException">Two options contradict each other, or a variable has no value.</exception>
+    public async Task<ExecRequest> RequestAsync(CommandContext session, IReadOnlyList<string> words, CancellationToken ct)
+    {
+        CheckInput(session);
+        var (isTerminal, isDetached) = (session.Get(_tty), session.Get(_detach));
+        var variables = await VariablesAsync(session, ct);
+        var size = isTerminal && !isDetached ? Terminal.SizeOf(Terminal.StandardOutput) : null;
+        return new ExecRequest(
+            words,
+            isTerminal,
+            PassesInput(session),
+            size?.Rows ?? 0,
+            size?.Columns ?? 0,
+            session.Get(_user),
+            session.Get(_workdir),
+            variables.Count > 0 ? variables : null,
+            isDetached);
+    }
+
+    // Without this, `exec db psql < dump.sql` would restore nothing and exit with 0.
+    private bool PassesInput(CommandContext session) => session.IsGiven(_interactive)
+        ? session.Get(_interactive)
+        : !session.Get(_detach) && !session.Get(_tty) && (session.Get(_noTty) || !session.Environment.InIsTerminal);
+
+    private void CheckInput(CommandContext session)
+    {
+        if (session.Get(_tty) && session.Get(_noTty))
+            throw CliException.Usage("-t cannot be used with -T.", "Remove one of them.");
+        if (!session.Get(_interactive))
+            return;
+        if (session.Get(_tty) && !session.Environment.InIsTerminal)
+            throw CliException.Usage("-t needs a terminal, but standard input is not a terminal.", "Remove -t.");
+        if (session.Get(_detach))
+            throw CliException.Usage("-d cannot be used with -i.", "Remove one of them.");
+    }
+
+    /// <summary>Variables from the command line override those from files.</summary>
+    private async Task<IReadOnlyList<string>> VariablesAsync(CommandContext session, CancellationToken ct)
+    {
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var file in session.All(_envFile))
+        {
+            foreach (var (name, value) in await EnvironmentOptionParser.OfFileAsync(session, file, ct))
+                variables[name] = value;
+        }
+
+        foreach (var (name, value) in session.All(_env).Select(text => EnvironmentOptionParser.Parse(session, "--env", text)))
+            variables[name] = value;
+        return [.. variables.Select(v => $"{v.Key}={v.Value}")];
+    }
+}

@@ -1,0 +1,210 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Tasks;
+
+/// <summary>
+/// Finds the tasks whose logs were requested, reads them, and prints each line to the same output as its container:
+/// stdout or stderr.
+/// </summary>
+internal sealed class LogReader(CommandContext session, LogQuery query, LogOutputOptions style)
+{
+    private static readonly Colour[] TaskColours = [Colour.Cyan, Colour.Yellow, Colour.Green, Colour.Magenta, Colour.Blue];
+
+    private readonly Dictionary<string, Colour> _colours = [];
+    private int _prefixWidth;
+    private bool _isAnyShown;
+    private bool _isAnyMissing;
+
+    public async Task<int> RunAsync(string subject, bool isOfTask, CancellationToken ct)
+    {
+        var sources = isOfTask ? [LogSource.OfTask(subject)] : await SourcesOfAsync(subject, ct);
+        if (sources.Count == 1)
+        {
+            await foreach (var line in LinesOf(sources[0], ct))
+                Print(line, sources[0].IsOneTask);
+        }
+        else if (query.Follow)
+        {
+            await FollowAllAsync(sources, ct);
+        }
+        else
+        {
+            await MergeAsync(sources, ct);
+        }
+
+        return (_isAnyMissing, _isAnyShown) switch
+        {
+            (false, _) => ExitCode.Ok,
+            (true, true) => ExitCode.Partial,
+            (true, false) => ExitCode.Error,
+        };
+    }
+
+    private async Task<IReadOnlyList<LogSource>> SourcesOfAsync(string subject, CancellationToken ct)
+    {
+        // Names of stacks have no dot; those of services and tasks may. Tasks are tried last.
+        if (!subject.Contains('.') && await FindAsync(ApiPathBuilder.Of("stacks", subject, "services"), ct) is { Items.Count: > 0 } services)
+            return [.. services.Items.Select(s => LogSource.OfService(s))];
+        try
+        {
+            var service = await session.Api.GetAsync(ApiPathBuilder.Of("services", subject), ApiJsonContext.Default.ServiceItem, ct);
+            return [LogSource.OfService(service)];
+        }
+        catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
+        {
+            return [LogSource.OfTask(subject)];
+        }
+    }
+
+    private async Task<ListResponse<ServiceItem>?> FindAsync(string path, CancellationToken ct)
+    {
+        try
+        {
+            return await session.Api.GetAsync(path, ApiJsonContext.Default.ListResponseServiceItem, ct);
+        }
+        catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
+        {
+            return null;
+        }
+    }
+
+    private IAsyncEnumerable<LogLine> LinesOf(LogSource source, CancellationToken ct) =>
+        session.Api.LinesAsync(query.AddTo(source.Path), ApiJsonContext.Default.LogLine, ct);
+
+    /// <summary>
+    /// Reads one of several sources. If it fails, a line reports that in its place and the others continue, as on the
+    /// server.
+    /// </summary>
+    private async IAsyncEnumerable<LogLine> SafelyAsync(LogSource source, [EnumeratorCancellation] CancellationToken ct)
+    {
+        await using var lines = LinesOf(source, ct).GetAsyncEnumerator(ct);
+        while (true)
+        {
+            string? trouble = null;
+            try
+            {
+                if (!await lines.MoveNextAsync())
+                    yield break;
+            }
+            catch (CliException e)
+            {
+                trouble = e.Message;
+            }
+
+            yield return trouble is null ? lines.Current : new LogLine(source.Name, LogLine.OwnStream, session.Time.GetUtcNow(), trouble);
+            if (trouble is not null)
+                yield break;
+        }
+    }
+
+    /// <summary>Merges the sources by time; each is already sorted.</summary>
+    private async Task MergeAsync(IReadOnlyList<LogSource> sources, CancellationToken ct)
+    {
+        var readers = sources.Select(s => SafelyAsync(s, ct).GetAsyncEnumerator(ct)).ToList();
+        try
+        {
+            var next = new PriorityQueue<IAsyncEnumerator<LogLine>, DateTimeOffset>();
+            foreach (var reader in readers)
+            {
+                if (await reader.MoveNextAsync())
+                    next.Enqueue(reader, reader.Current.At);
+            }
+
+            while (next.TryDequeue(out var reader, out _))
+            {
+                Print(reader.Current, isOneTask: false);
+                if (await reader.MoveNextAsync())
+                    next.Enqueue(reader, reader.Current.At);
+            }
+        }
+        finally
+        {
+            foreach (var reader in readers)
+                await reader.DisposeAsync();
+        }
+    }
+
+    /// <summary>Prints lines as they arrive: sorting them would have to wait for silent services.</summary>
+    private async Task FollowAllAsync(IReadOnlyList<LogSource> sources, CancellationToken ct)
+    {
+        var lines = Channel.CreateBounded<LogLine>(new BoundedChannelOptions(1000) { SingleReader = true });
+        var reading = ReadAllAsync(sources, lines.Writer, ct);
+        await foreach (var line in lines.Reader.ReadAllAsync(ct))
+            Print(line, isOneTask: false);
+        await reading;
+    }
+
+    private async Task ReadAllAsync(IReadOnlyList<LogSource> sources, ChannelWriter<LogLine> lines, CancellationToken ct)
+    {
+        try
+        {
+            await Task.WhenAll(sources.Select(async source =>
+            {
+                await foreach (var line in SafelyAsync(source, ct))
+                    await lines.WriteAsync(line, ct);
+            }));
+            lines.Complete();
+        }
+        catch (Exception e)
+        {
+            // The loop that reads the channel reports it.
+            lines.Complete(e);
+        }
+    }
+
+    private void Print(LogLine line, bool isOneTask)
+    {
+        var isMissing = line.Stream == LogLine.OwnStream;
+        _isAnyMissing |= isMissing;
+        _isAnyShown |= !isMissing;
+        if (style.IsJson)
+            session.Printer.Line(JsonFormatter.Of(line, ApiJsonContext.Default.LogLine, isIndented: false));
+        else if (isMissing)
+            session.Printer.Error(new CliException(ExitCode.Error, $"Some logs of {line.Task} are missing: {line.Text}"));
+        else
+            Write(line, Text(line, isOneTask));
+        if (query.Follow)
+            session.Printer.Flush();
+    }
+
+    private string Text(LogLine line, bool isOneTask)
+    {
+        var text = style.IsRaw ? line.Text : TerminalTextSanitizer.Of(line.Text);
+        var time = style.ShowsTime ? $"{line.At.UtcDateTime:yyyy-MM-ddTHH:mm:ss.ffffffZ} " : "";
+        if (isOneTask || !style.ShowsTask)
+            return time + text;
+        _prefixWidth = Math.Max(_prefixWidth, line.Task.Length);
+        return $"{session.Printer.Paint(line.Task.PadRight(_prefixWidth), ColourOf(line.Task))} | {time}{text}";
+    }
+
+    private void Write(LogLine line, string text)
+    {
+        if (line.Stream != "stderr")
+        {
+            session.Printer.Line(text);
+            return;
+        }
+
+        session.Printer.Flush();
+        session.Printer.Note(text);
+    }
+
+    private Colour ColourOf(string task)
+    {
+        if (!_colours.TryGetValue(task, out var colour))
+            _colours[task] = colour = TaskColours[_colours.Count % TaskColours.Length];
+        return colour;
+    }
+
+    private sealed record LogSource(string Name, string Path, bool IsOneTask)
+    {
+        public static LogSource OfService(ServiceItem service) =>
+            new(service.FullName, ApiPathBuilder.Of("services", service.Id.ToString(), "logs"), IsOneTask: false);
+
+        public static LogSource OfTask(string id) => new(id, ApiPathBuilder.Of("tasks", id, "logs"), IsOneTask: true);
+    }
+}

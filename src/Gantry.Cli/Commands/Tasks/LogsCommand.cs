@@ -1,0 +1,88 @@
+using System.CommandLine;
+using System.Globalization;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Tasks;
+
+/// <summary><c>gantry logs STACK|SERVICE|TASK</c></summary>
+internal static class LogsCommand
+{
+    public static Command Create(SharedArguments parts, bool isOfTask) => Create(parts, isOfTask ? "Show the container logs of a task" : "Show the container logs of a service, a task or a whole stack", parts.LogSource(), isOfTask, run: null);
+
+    /// <summary>Shows one run, as the tasks of others have the same names.</summary>
+    public static Command CreateOfJob(SharedArguments parts) =>
+        Create(parts, "Show the container logs of one run of a job", parts.Service(), isOfTask: false, new Option<int?>("--run") { Description = "Number of the run to show (default: the last one)", HelpName = "N" });
+
+    /// <param name="run">Only for jobs.</param>
+    private static Command Create(SharedArguments parts, string description, Argument<string> subject, bool isOfTask, Option<int?>? run)
+    {
+        var follow = new Option<bool>("--follow", "-f") { Description = "Keep running and show new output" };
+        var since = new Option<string?>("--since") { Description = "Only show lines since this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago", HelpName = "TIME" };
+        var until = new Option<string?>("--until") { Description = "Only show lines before this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago", HelpName = "TIME" };
+        var tail = new Option<string?>("--tail", "-n") { Description = "Number of lines to show from the end of each task's output, or all (default all)", HelpName = "N" };
+        var timestamps = new Option<bool>("--timestamps", "-t") { Description = "Show timestamps" };
+        var noPrefix = new Option<bool>("--no-prefix", "--no-log-prefix") { Description = "Do not prefix lines with the task name" };
+        var raw = new Option<bool>("--raw") { Description = "Keep terminal control sequences, such as colors, in the output" };
+        var output = new Option<string?>("--output", "-o")
+        {
+            Description = "Output format: table (plain lines) or json (one object per line)",
+            HelpName = "FORM",
+            CompletionSources = { "table", "json" },
+        };
+        var command = new Command("logs", description).With(subject, follow, since, until, tail, timestamps, noPrefix, raw, output);
+        if (run is not null)
+            command.Add(run);
+        return command
+            .Does(parts, async (session, ct) =>
+            {
+                var now = session.Time.GetUtcNow();
+                var query = new LogQuery(
+                    session.Get(follow),
+                    TimeOptionParser.PointInTime("--since", session.Get(since), now),
+                    TimeOptionParser.PointInTime("--until", session.Get(until), now),
+                    TailOf(session.Get(tail)));
+                var style = new LogOutputOptions(session.Get(timestamps), !session.Get(noPrefix), session.Get(raw), IsJson(session.Get(output)));
+                if (style is { IsJson: true } and ({ ShowsTime: true } or { ShowsTask: false } or { IsRaw: true }))
+                    throw CliException.Usage("-o json always includes the task and the time and prints the line unchanged.", "Remove -t, --no-prefix and --raw.");
+                if (run is not null)
+                    query = query with { Run = session.Get(run) ?? await LastRunAsync(session, session.Get(subject), ct) };
+                return await new LogReader(session, query, style).RunAsync(session.Get(subject), isOfTask, ct);
+            });
+    }
+
+    private static async Task<int?> LastRunAsync(CommandContext session, string service, CancellationToken ct)
+    {
+        var runs = await session.Api.GetAsync(ApiPathBuilder.Of("services", service, "runs"), ApiJsonContext.Default.ListResponseJobRun, ct);
+        return runs.Items.LastOrDefault(r => r.StartedAt is not null)?.Number
+            ?? throw new CliException(ExitCode.NotFound, $"{service} has not run yet.", $"Run it with: gantry job run {service}");
+    }
+
+    private static bool IsJson(string? output) => output switch
+    {
+        null or "table" => false,
+        "json" => true,
+        _ => throw CliException.Usage($"-o {output}: must be table or json."),
+    };
+
+    private static string? TailOf(string? text) => text switch
+    {
+        null or "all" => null,
+        _ when int.TryParse(text, out var lines) && lines >= 0 => text,
+        _ => throw CliException.Usage($"--tail {text}: must be a number of lines, or all."),
+    };
+}
+
+/// <param name="Since">RFC 3339.</param>
+/// <param name="Tail">Null: all lines.</param>
+internal sealed record LogQuery(bool Follow, string? Since, string? Until, string? Tail)
+{
+    /// <summary>Number of a job's run; null for all.</summary>
+    public int? Run { get; init; }
+
+    public string AddTo(string path) => ApiPathBuilder.With(
+        path, ("follow", ApiPathBuilder.Flag(Follow)), ("since", Since), ("until", Until), ("tail", Tail), ("run", Run?.ToString(CultureInfo.InvariantCulture)));
+}
+
+internal sealed record LogOutputOptions(bool ShowsTime, bool ShowsTask, bool IsRaw, bool IsJson);

@@ -1,0 +1,21 @@
+using System.CommandLine;
+
+namespace Gantry.Cli.Commands;
+
+/// <summary>The <c>--timeout</c> option of commands that wait for an operation on the server, which continues without them.</summary>
+internal sealed class TimeoutOption(string what, int minutes)
+{
+    public Option<string?> Option { get; } = new("--timeout")
+    {
+        Description = $"How long to wait for completion, for example 90s or 10m; 0 waits forever (default {minutes}m). {what} continues even after the timeout",
+        HelpName = "DURATION",
+    };
+
+    /// <returns>Null: no timeout.</returns>
+    public TimeSpan? Of(CommandContext session) => session.Get(Option) switch
+    {
+        null => TimeSpan.FromMinutes(minutes),
+        "0" => null,
+        var text => TimeOptionParser.Parse("--timeout", text),
+    };
+}

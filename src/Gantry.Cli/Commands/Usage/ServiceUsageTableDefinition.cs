@@ -1,0 +1,26 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Usage;
+
+internal static class ServiceUsageTableDefinition
+{
+    public static TableDefinition<ServiceResourceUsage> Create() => new(
+        ApiJsonContext.Default.ServiceResourceUsage,
+        usage => usage.Id.ToString(),
+        usage => usage.Service,
+        [
+            new("SERVICE", (usage, _) => usage.Service),
+            new("TASKS", (usage, _) => $"{usage.Tasks}"),
+            new("CPU", (usage, _) => usage.Latest is { } latest ? $"{latest.CpuCores:0.0%}" : "-"),
+            new("MEMORY", (usage, _) => usage.Latest is { } latest ? ByteSizeFormatter.Text(latest.MemoryBytes) : "-"),
+            new("NET IO", (usage, _) => usage.Latest is { } latest ? ResourceUsageCellFormatter.Of(latest.ReceivedBytesPerSecond, latest.SentBytesPerSecond) : "-"),
+            new("DISK IO", (usage, _) => usage.Latest is { } latest ? ResourceUsageCellFormatter.Of(latest.ReadBytesPerSecond, latest.WrittenBytesPerSecond) : "-"),
+            new("CPU LAST HOUR", (usage, _) => ResourceUsageCellFormatter.Trend(usage.CpuLastHour)),
+        ],
+        new Dictionary<string, FilterKeyDefinition<ServiceResourceUsage>>
+        {
+            ["id"] = new(usage => [usage.Id.ToString()], FilterMatchMode.Beginning),
+            ["name"] = new(usage => [usage.Service], FilterMatchMode.Part),
+        });
+}

@@ -1,0 +1,41 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Usage;
+
+/// <summary><c>gantry stats</c>, as in docker, but for services.</summary>
+internal static class StatsCommand
+{
+    // The server has new values every ten seconds.
+    private static readonly TimeSpan RefreshEvery = TimeSpan.FromSeconds(5);
+
+    public static Command Create(SharedArguments parts)
+    {
+        var one = parts.Service();
+        var services = new Argument<string[]>(one.Name) { Description = "Only show these services (default: all running services)", Arity = ArgumentArity.ZeroOrMore };
+        services.CompletionSources.AddRange(one.CompletionSources);
+        var noStream = new Option<bool>("--no-stream") { Description = "Print the current values once and exit" };
+        return new Command("stats", "Show the resource usage of services, live and over the last hour").With(services, noStream).Shows(parts, canTruncate: false)
+            .Does(parts, async (session, ct) =>
+            {
+                var names = session.Get(services);
+                var named = new HashSet<string>();
+                var code = await PerObjectCommandRunner.DoAsync(session, names, async name =>
+                {
+                    named.Add((await session.Api.GetAsync(ApiPathBuilder.Of("services", name), ApiJsonContext.Default.ServiceItem, ct)).Id.ToString());
+                    return ExitCode.Ok;
+                }, ct);
+                if (names.Length > 0 && named.Count == 0)
+                    return code;
+                return await PollingListPrinter.RunAsync(
+                    session,
+                    ServiceUsageTableDefinition.Create() with { Scope = names.Length > 0 ? usage => named.Contains(usage.Id.ToString()) : usage => usage.Latest is not null },
+                    session.Get(noStream) ? null : RefreshEvery,
+                    stop => session.Api.GetAsync(ApiPathBuilder.Of("usage", "services"), ApiJsonContext.Default.ListResponseServiceResourceUsage, stop),
+                    _ => code,
+                    ct);
+            });
+    }
+}

@@ -1,0 +1,68 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Users;
+
+namespace Gantry.Cli.Commands.Users;
+
+/// <summary><c>gantry token …</c> and <c>gantry key …</c>: what programs and other machines log in with.</summary>
+internal static class CredentialCommands
+{
+    public static Command Create(SharedArguments parts) =>
+        new Command("token", "Manage API tokens and sessions").With(CreateCreate(parts, CredentialKind.Token, "Create an API token and print it. The token is only shown once"), CreateLs(parts), CreateRevoke(parts));
+
+    public static Command CreateKey(SharedArguments parts) =>
+        new Command("key", "Manage access keys. They sign API requests, so the key itself is never sent").With(
+            CreateCreate(parts, CredentialKind.AccessKey, "Create an access key and print it. The key is only shown once. Use it like an API token"), CreateLs(parts), CreateRevoke(parts));
+
+    private static Command CreateCreate(SharedArguments parts, CredentialKind kind, string description)
+    {
+        var name = new Argument<string>("NAME") { Description = "Name that describes the purpose, for example ci" };
+        var user = new Option<string?>("--user") { Description = "Create the credential for this user (default: you)", HelpName = "USER" };
+        var roles = UserCommands.Role("Limit the permissions to these roles (default: all roles of the user)");
+        var ttl = new Option<string?>("--ttl") { Description = "Lifetime, 1m to 730d (default 90d)", HelpName = "DURATION" };
+        return new Command("create", description).With(name, user, roles, ttl, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        {
+            var life = session.Get(ttl) is { } text ? (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds) : CreateCredentialRequest.DefaultLifeSeconds;
+            var request = new CreateCredentialRequest(kind, session.Get(name), session.Get(user), UserCommands.RolesIn(session.All(roles)), life);
+            var made = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("credentials"), request, ApiJsonContext.Default.CreateCredentialRequest), ApiJsonContext.Default.NewCredential, ct);
+            session.Printer.Line(session.IsDryRun ? $"Would create {made.Credential.Name} for {made.Credential.User}, valid until {made.Credential.ExpiresAt:u}." : made.Text);
+            return ExitCode.Ok;
+        });
+    }
+
+    private static Command CreateLs(SharedArguments parts) => SharedArguments.List("List your credentials: API tokens (sent with requests), access keys (sign requests) and browser sessions. Administrators see those of all users").Shows(parts, canWatch: true)
+        .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("credentials"), Tokens, ct));
+
+    private static Command CreateRevoke(SharedArguments parts)
+    {
+        var tokens = new Argument<string[]>("TOKEN") { Description = "ID, unique ID prefix or name of a token, key or session", Arity = ArgumentArity.OneOrMore };
+        var command = new Command("revoke", "Revoke one or more API tokens, access keys or sessions. Open connections that use them are closed within seconds").With(tokens, parts.Common.DryRun);
+        command.Aliases.Add("rm");
+        return command.Does(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "credentials", session.Get(tokens), token => $"Would revoke {token}.", ct));
+    }
+
+    private static ListCommandDefinition<UserCredentialItem> Tokens() => new(
+        new TableDefinition<UserCredentialItem>(
+            ApiJsonContext.Default.UserCredentialItem,
+            token => token.Id.ToString(),
+            token => token.Id.ToString(),
+            [
+                new("ID", (token, cell) => cell.Id(token.Id.ToString())),
+                new("NAME", (token, cell) => cell.Cut(token.Name, 40)),
+                new("USER", (token, _) => token.User),
+                new("KIND", (token, _) => token.Kind == CredentialKind.AccessKey ? "access key" : $"{token.Kind}".ToLowerInvariant()),
+                new("ROLES", (token, cell) => token.Roles.Count == 0 ? "all roles of the user" : cell.Cut(string.Join(", ", token.Roles), 40)),
+                new("LAST USED", (token, cell) => token.LastUsedAt is { } used ? AgeFormatter.Ago(cell.Now, used) : "never"),
+                new("EXPIRES", (token, cell) => token.ExpiresAt > cell.Now ? $"in {AgeFormatter.Text(token.ExpiresAt - cell.Now)}".ToLowerInvariant() : AgeFormatter.Ago(cell.Now, token.ExpiresAt)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<UserCredentialItem>>
+            {
+                ["id"] = new(token => [token.Id.ToString()], FilterMatchMode.Beginning),
+                ["name"] = new(token => [token.Name]),
+                ["user"] = new(token => [token.User]),
+            }),
+        ApiJsonContext.Default.ListResponseUserCredentialItem,
+        ApiJsonContext.Default.WatchEventUserCredentialItem);
+}

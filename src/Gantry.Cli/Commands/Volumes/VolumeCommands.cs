@@ -1,0 +1,101 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Volumes;
+
+/// <summary><c>gantry volume …</c></summary>
+internal static class VolumeCommands
+{
+    public static Command Create(SharedArguments parts) =>
+        new Command("volume", "Manage volumes").With(
+            CreateLs(parts),
+            CreateInspect(parts),
+            VolumeBackupCommands.CreateBackup(parts),
+            VolumeBackupCommands.CreateRestore(parts),
+            VolumeMoveCommand.Create(parts),
+            VolumeHomeCommands.CreateUse(parts),
+            VolumeHomeCommands.CreateReset(parts),
+            VolumeRemovalCommands.CreateRm(parts),
+            VolumeRemovalCommands.CreatePrune(parts));
+
+    /// <param name="isMeasured">With sizes.</param>
+    private static ListCommandDefinition<VolumeItem> Listing(bool isMeasured) => new(
+        new TableDefinition<VolumeItem>(
+            ApiJsonContext.Default.VolumeItem,
+            volume => volume.Name,
+            volume => volume.Name,
+            [
+                new("NAME", (volume, _) => volume.Name),
+                new("DRIVER", (volume, _) => volume.Driver),
+                new("STACK", (volume, _) => volume.Stack ?? ""),
+                .. isMeasured ? [new ListTableColumn<VolumeItem>("SIZE", (volume, _) => volume.Bytes is { } bytes ? ByteSizeFormatter.Text(bytes) : "-")] : Array.Empty<ListTableColumn<VolumeItem>>(),
+                new("NODES", (volume, _) => FormatNodes(volume)),
+                new("USED BY", (volume, _) => string.Join(", ", volume.UsedBy)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<VolumeItem>>
+            {
+                ["name"] = new(volume => [volume.Name]),
+                ["driver"] = new(volume => [volume.Driver]),
+                ["stack"] = new(volume => [volume.Stack ?? ""]),
+                ["node"] = new(volume => [.. volume.Nodes, .. volume.StaleNodes]),
+            }),
+        ApiJsonContext.Default.ListResponseVolumeItem,
+        ApiJsonContext.Default.WatchEventVolumeItem);
+
+    private static string FormatNodes(VolumeItem volume)
+    {
+        var nodes = string.Join(", ", volume.Nodes.Concat(volume.StaleNodes.Select(node => $"{node} (stale)")));
+        return volume.Move is { Message: null } move ? $"{nodes}; moving to {move.To}"
+            : volume.Problem is not null ? $"{nodes}; unusable, see inspect".TrimStart(';', ' ')
+            : nodes;
+    }
+
+    private static Command CreateLs(SharedArguments parts)
+    {
+        var size = SizeOption();
+        return SharedArguments.List("List volumes").Shows(parts, canWatch: true).With(size).Does(parts, (session, ct) => session.Get(size)
+            ? ListSizesAsync(session, ct)
+            : session.ListAsync(ApiPathBuilder.Of("volumes"), () => Listing(isMeasured: false), ct));
+    }
+
+    private static async Task<int> ListSizesAsync(CommandContext session, CancellationToken ct)
+    {
+        var (shape, type, _) = Listing(isMeasured: true);
+        var view = session.View(shape);
+        var withSize = await MeasureAsync(session, ct);
+        var list = await session.Api.GetAsync(ApiPathBuilder.Of("volumes"), type, ct);
+        view.Print(list with { Items = [.. list.Items.Select(withSize)] });
+        return ExitCode.Ok;
+    }
+
+    private static async Task<int> InspectSizesAsync(CommandContext session, IReadOnlyList<string> names, CancellationToken ct)
+    {
+        var view = session.View(Listing(isMeasured: true).Shape, new OutputFormat.Json());
+        var withSize = await MeasureAsync(session, ct);
+        return await PerObjectCommandRunner.DoAsync(session, names, async name =>
+        {
+            view.PrintOne(withSize(await session.Api.GetAsync(ApiPathBuilder.Of("volumes", name), ApiJsonContext.Default.VolumeItem, ct)));
+            return ExitCode.Ok;
+        }, ct);
+    }
+
+    /// <returns>Adds the size on all nodes to a volume.</returns>
+    private static async Task<Func<VolumeItem, VolumeItem>> MeasureAsync(CommandContext session, CancellationToken ct)
+    {
+        if (session.Get(session.Common.Watch))
+            throw CliException.Usage("--size measures the volumes once and cannot be used with --watch.");
+        var uses = (await VolumeRemovalCommands.UsesAsync(session, isMeasured: true, ct)).Where(u => u.Bytes >= 0).ToLookup(u => u.Name, u => u.Bytes);
+        return volume => volume with { Bytes = uses.Contains(volume.Name) ? uses[volume.Name].Sum() : null };
+    }
+
+    private static Option<bool> SizeOption() => new("--size", "-s") { Description = "Show sizes. Docker has to read all files in the volumes for this, which can take minutes" };
+
+    private static Command CreateInspect(SharedArguments parts)
+    {
+        var (volumes, size) = (SharedArguments.Several(parts.Volume()), SizeOption());
+        return new Command("inspect", "Show details of one or more volumes").With(volumes, size).Inspects(parts)
+            .Does(parts, (session, ct) => session.Get(size) ? InspectSizesAsync(session, session.Get(volumes), ct) : session.InspectAsync("volumes", session.Get(volumes), () => Listing(isMeasured: false), ApiJsonContext.Default.VolumeItem, ct));
+    }
+}

@@ -1,0 +1,98 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Volumes;
+
+/// <summary><c>gantry volume use</c> and <c>gantry volume reset</c></summary>
+internal static class VolumeHomeCommands
+{
+    public static Command CreateUse(SharedArguments parts)
+    {
+        var volume = parts.Volume();
+        var node = parts.OfNode("Node whose copy becomes the current one");
+        var from = parts.NodeOption("--from", "Node whose copy it replaces, if the volume has separate data on several nodes");
+        var command = new Command("use", "Make the copy of a volume on one node the current one, without copying any data. Its services restart on that node");
+        return command.With(volume, node, from, parts.Common.Yes, parts.Common.DryRun).Does(parts, (session, ct) =>
+        {
+            var name = session.Get(volume);
+            var request = new VolumeUseRequest(session.Get(node) ?? throw CliException.Usage("Specify the node whose copy to use with --node."), session.Get(from));
+            return ChangeAsync(
+                session,
+                dryRun => CreateUseRequest(name, request, dryRun),
+                $"Use the copy of volume {name} on {request.Node}? Services will not see changes that only other copies have.",
+                $"Volume {name} {(session.IsDryRun ? "would use" : "now uses")} the copy on {request.Node}.",
+                new VolumeServiceMonitor(session, name, request.Node),
+                ct);
+        });
+    }
+
+    public static Command CreateReset(SharedArguments parts)
+    {
+        var volume = parts.Volume();
+        var node = parts.OfNode("Only give up the data of this node, if the volume has separate data on several nodes");
+        var command = new Command("reset", "Give up the lost data of a volume, so that its services start with an empty one. Remaining copies are kept as stale copies");
+        return command.With(volume, node, parts.Common.Yes, parts.Common.DryRun).Does(parts, (session, ct) =>
+        {
+            var name = session.Get(volume);
+            return ChangeAsync(
+                session,
+                dryRun => ApiRequest.Post(GetPath(name, "reset", dryRun), new VolumeResetRequest(session.Get(node)), ApiJsonContext.Default.VolumeResetRequest),
+                $"Start the services of volume {name} without its data?",
+                $"Volume {name} {(session.IsDryRun ? "would be" : "was")} reset: the replicas that lost their data start with an empty volume.",
+                monitor: null,
+                ct);
+        });
+    }
+
+    /// <summary>Makes a node's copy the current one, without asking.</summary>
+    public static Task UseAsync(CommandContext session, string volume, string node, CancellationToken ct) =>
+        session.Api.SendAsync(CreateUseRequest(volume, new VolumeUseRequest(node), isDryRun: false), ct);
+
+    /// <summary>Asks on the terminal which copy to use, for each volume of a plan that has several.</summary>
+    /// <returns>False if the user has not chosen.</returns>
+    public static async Task<bool> ChooseCopiesAsync(CommandContext session, StackChangeResponse preview, CancellationToken ct)
+    {
+        foreach (var volume in preview.Plan.Volumes.Where(v => v.Candidates.Count > 0))
+        {
+            session.Printer.Line(preview.Warnings.FirstOrDefault(w => w.StartsWith($"Volume {volume.Name} exists", StringComparison.Ordinal))?.Split(" Choose one")[0] ?? volume.Note ?? "");
+            session.Printer.Raw($"Which node's copy of {volume.Name} should be used? [{string.Join('/', volume.Candidates)}] ");
+            session.Printer.Flush();
+            if ((await session.Printer.ReadLineAsync(ct))?.Trim() is not { } node || !volume.Candidates.Contains(node))
+            {
+                session.Printer.Note("Cancelled. The stack was not deployed.");
+                return false;
+            }
+
+            await UseAsync(session, volume.Name, node, ct);
+        }
+
+        return true;
+    }
+
+    private static ApiRequest CreateUseRequest(string volume, VolumeUseRequest request, bool isDryRun) =>
+        ApiRequest.Post(GetPath(volume, "use", isDryRun), request, ApiJsonContext.Default.VolumeUseRequest);
+
+    private static string GetPath(string volume, string action, bool isDryRun) =>
+        ApiPathBuilder.With(ApiPathBuilder.Of("volumes", volume, action), ("dryRun", ApiPathBuilder.Flag(isDryRun)));
+
+    /// <param name="createRequest">Its argument says whether the request is a dry run.</param>
+    private static async Task<int> ChangeAsync(
+        CommandContext session, Func<bool, ApiRequest> createRequest, string question, string result, VolumeServiceMonitor? monitor, CancellationToken ct)
+    {
+        // A refusal comes before the question.
+        await session.Api.SendAsync(createRequest(true), ct);
+        if (!session.IsDryRun)
+        {
+            if (!session.Get(session.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, question, ct))
+                return ExitCode.Error;
+            await session.Api.SendAsync(createRequest(false), ct);
+            if (monitor is not null)
+                await monitor.WaitAsync(ct);
+        }
+
+        session.Printer.Line(result);
+        return ExitCode.Ok;
+    }
+}

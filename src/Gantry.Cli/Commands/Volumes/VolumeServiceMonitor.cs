@@ -1,0 +1,54 @@
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Cli.Commands.Volumes;
+
+/// <summary>Waits until the services of a volume have stopped on its previous data, and are ready on the current data.</summary>
+/// <param name="node">The node that has the current data.</param>
+internal sealed class VolumeServiceMonitor(CommandContext session, string volume, string node)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Long enough for a database to stop and to start.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
+
+    /// <exception cref="CliException">A service is not ready in time.</exception>
+    public async Task WaitAsync(CancellationToken ct)
+    {
+        var started = session.Time.GetTimestamp();
+        var volumes = await session.Api.GetAsync(ApiPathBuilder.Of("volumes"), ApiJsonContext.Default.ListResponseVolumeItem, ct);
+        foreach (var service in volumes.Items.Where(item => item.Name == volume).SelectMany(item => item.UsedBy))
+        {
+            // The server needs a moment between two steps, such as the end of a task and the placement of the next.
+            for (var idlePolls = 0; idlePolls < 2; idlePolls = await IsRestartingAsync(service, ct) ? 0 : idlePolls + 1)
+            {
+                if (session.Time.GetElapsedTime(started) > Timeout)
+                {
+                    throw new CliException(
+                        ExitCode.TimedOut,
+                        $"The current data of volume {volume} is on {node}, but service {service} is not ready there yet.",
+                        $"To see why: gantry explain {service}");
+                }
+
+                await Task.Delay(PollInterval, session.Time, ct);
+            }
+
+            if ((await GetTasksAsync(service, ct)).Any(task => task is { Node: null, Desired: <= DesiredTaskState.Running }))
+                session.Printer.Warning($"Service {service} has a task that is not running. To see why: gantry explain {service}");
+        }
+    }
+
+    // A task without a node may be waiting for another volume, which is the user's next command.
+    private async Task<bool> IsRestartingAsync(string service, CancellationToken ct) =>
+        (await GetTasksAsync(service, ct)).Any(task => task.Desired >= DesiredTaskState.Shutdown
+            || (task is { Desired: DesiredTaskState.Running, InService: false } && task.Node == node));
+
+    private async Task<IEnumerable<TaskItem>> GetTasksAsync(string service, CancellationToken ct)
+    {
+        var path = ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("service", service), ("all", "true"));
+        var tasks = await session.Api.GetAsync(path, ApiJsonContext.Default.ListResponseTaskItem, ct);
+        return tasks.Items.Where(task => task is { Observed.State: <= TaskState.Running, LostAt: null });
+    }
+}

@@ -1,0 +1,73 @@
+using System.CommandLine;
+using System.CommandLine.Completions;
+using System.CommandLine.Parsing;
+using Gantry.Cli.Commands;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli;
+
+/// <summary><c>gantry __complete -- WORD…</c>: prints the candidates for the last word. For completion scripts.</summary>
+internal static class CompletionCandidatesCommand
+{
+    public static Command Create(SharedArguments parts, CommandTreeExtension extension)
+    {
+        var words = new Argument<string[]>("WORD") { Arity = ArgumentArity.ZeroOrMore };
+        return new Command("__complete", "Print the completions that the completion scripts request") { Hidden = true }.With(words)
+            .Does(parts, async (session, ct) =>
+            {
+                foreach (var candidate in await CandidatesAsync(session, session.Get(words), extension, ct))
+                    session.Printer.Line(TerminalTextSanitizer.Of(candidate));
+                return ExitCode.Ok;
+            });
+    }
+
+    private static async Task<IReadOnlyList<string>> CandidatesAsync(
+        CommandContext session, IReadOnlyList<string> words, CommandTreeExtension extension, CancellationToken ct)
+    {
+        var names = new CompletionNameProvider();
+        var root = CommandTree.Create(session.Environment, extension, names);
+        var candidates = Candidates(root, words);
+        if (names.Wanted.Count == 0)
+            return candidates;
+        await new CompletionNameCache(session.Environment, root.Parse(words)).FetchAsync(names, ct);
+        return Candidates(root, words);
+    }
+
+    private static List<string> Candidates(RootCommand root, IReadOnlyList<string> words)
+    {
+        var last = words.Count > 0 ? words[^1] : "";
+        return [.. Completions(root, words, last)
+            .Select(c => c.InsertText ?? c.Label)
+            .Where(c => c.StartsWith(last, StringComparison.Ordinal) && (last.StartsWith('-') || !c.StartsWith('-')))
+            .Distinct()
+            .Order(StringComparer.Ordinal)];
+    }
+
+    // By default the parser offers the values of all arguments of a command, and treats the empty word under the cursor
+    // as the end of the previous one.
+    private static IEnumerable<CompletionItem> Completions(RootCommand root, IReadOnlyList<string> words, string last)
+    {
+        var parsed = root.Parse(words);
+        if (!last.StartsWith('-') && OwnerOf(parsed) is { } owner)
+            return owner.GetCompletions(parsed.GetCompletionContext());
+        if (last.Length > 0)
+            return parsed.GetCompletions(null);
+        var before = root.Parse([.. words.SkipLast(1)]);
+        return before.Tokens is [.., { Type: TokenType.Argument }] ? [] : before.GetCompletions(null);
+    }
+
+    /// <returns>The argument or option to which the last word belongs; null if there is none.</returns>
+    private static Symbol? OwnerOf(ParseResult parsed)
+    {
+        if (parsed.Tokens.Count == 0)
+            return null;
+        var last = parsed.Tokens[^1];
+        for (var command = parsed.CommandResult; command is not null; command = command.Parent as CommandResult)
+        {
+            if (command.Children.LastOrDefault(c => c is not CommandResult && c.Tokens is [.., var token] && token == last) is { } owner)
+                return owner is ArgumentResult argument ? argument.Argument : (owner as OptionResult)?.Option;
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,84 @@
+using System.Text;
+using Gantry.Model.Api;
+using Gantry.Model.Ingress;
+
+namespace Gantry.Cli.Output;
+
+/// <summary>Writes routes as a configuration for Caddy 2. What Caddy has no words for stands there as a comment.</summary>
+internal static class CaddyfileWriter
+{
+    private const char Indent = '\t';
+
+    public static string Of(IReadOnlyList<IngressRouteItem> routes)
+    {
+        var text = new StringBuilder();
+        foreach (var site in routes.GroupBy(r => r.Route[..r.Route.IndexOf('/', StringComparison.Ordinal)]).OrderBy(g => g.Key, StringComparer.Ordinal))
+        {
+            var tls = site.Select(r => r.Options.Tls).FirstOrDefault(t => t is not null);
+            text.Append(tls is null ? $"http://{(site.Key == "*" ? "" : site.Key)}" : site.Key).Append(" {\n");
+            if (tls == IngressTlsKeywords.Internal)
+                text.Append(Indent).Append("tls internal\n");
+            else if (tls is not (null or IngressTlsKeywords.Auto))
+                text.Append(Indent).Append($"# The certificate {tls} is stored in the cluster. Add your own copy of it here: tls CERT KEY\n");
+
+            // The longest path first, as in the cluster.
+            foreach (var route in site.OrderByDescending(r => r.Route.Length).ThenBy(r => r.Route, StringComparer.Ordinal))
+                AddRoute(text, route, route.Route[site.Key.Length..].TrimEnd('/'));
+            text.Append("}\n\n");
+        }
+
+        return text.ToString();
+    }
+
+    private static void AddRoute(StringBuilder text, IngressRouteItem item, string path)
+    {
+        var options = item.Options;
+        text.Append(Indent).Append($"# {item.Service}\n");
+        if (path.Length > 0)
+            text.Append(Indent).Append($"@{NameOf(path)} path {path} {path}{(options.Paths.Contains($"{path}*") ? "" : "/")}*\n");
+        text.Append(Indent).Append(path.Length > 0 ? $"handle @{NameOf(path)} {{\n" : "handle {\n");
+        foreach (var line in Inside(item, options, path))
+            text.Append(Indent).Append(Indent).Append(line).Append('\n');
+        text.Append(Indent).Append("}\n");
+    }
+
+    private static IEnumerable<string> Inside(IngressRouteItem item, IngressRoute options, string path)
+    {
+        foreach (var (key, isSet) in new[] { ("allow or deny", options.Allow.Count + options.Deny.Count > 0), ("cors_origins", options.CorsOrigins.Count > 0), ("forward_auth", options.ForwardAuth is not null), ("basic_auth", options.BasicAuth is not null), ("health", options.Health is not null), ("rate_limit", options.RateLimit is not null), ("replace", options.Replace is not null) })
+        {
+            if (isSet)
+                yield return $"# Not exported: {key}";
+        }
+
+        if (options.Compresses)
+            yield return "encode gzip";
+        if (options.MaxBodyBytes > 0)
+            yield return $"request_body {{ max_size {options.MaxBodyBytes} }}".Replace("{ ", "{\n\t\t\t", StringComparison.Ordinal).Replace(" }", "\n\t\t}", StringComparison.Ordinal);
+        foreach (var (name, value) in options.ResponseHeaders)
+            yield return value.Length > 0 ? $"header {name} {Quoted(value)}" : $"header -{name}";
+        if (options.StripsPrefix && path.Length > 0)
+            yield return $"uri strip_prefix {path}";
+        yield return AnswerOf(item, options);
+    }
+
+    private static string AnswerOf(IngressRouteItem item, IngressRoute options)
+    {
+        if (options.Deny.Contains("0.0.0.0/0"))
+            return "respond 403";
+        if (options.Maintenance is { } text)
+            return $"respond {Quoted(text)} 503";
+        if (options.RedirectTo is { } to)
+            return $"redir {to}{(new Uri(to).AbsolutePath == "/" && !to.EndsWith('/') ? "{uri}" : "")} {(options.IsPermanent ? 308 : 307)}";
+        return item.Backends.Count == 0
+            ? $"respond {Quoted($"Service {item.Service} has no ready task.")} 503"
+            : $"reverse_proxy {string.Join(' ', item.Backends.Select(b => options.IsH2c ? $"h2c://{b}" : b))}{HeadersUp(options)}";
+    }
+
+    private static string HeadersUp(IngressRoute options) => options.RequestHeaders.Count == 0
+        ? ""
+        : $" {{\n{string.Concat(options.RequestHeaders.Select(h => $"\t\t\theader_up {(h.Value.Length > 0 ? $"{h.Key} {Quoted(h.Value)}" : $"-{h.Key}")}\n"))}\t\t}}";
+
+    private static string NameOf(string path) => string.Concat(path.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
+
+    private static string Quoted(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("{", "\\{", StringComparison.Ordinal)}\"";
+}

@@ -1,0 +1,28 @@
+namespace Gantry.Cli.Output;
+
+/// <summary>Ends a command with an error, printed as <c>error: …</c> and, if there is a hint, <c>hint: …</c>.</summary>
+internal sealed class CliException(int exitCode, string message, string? hint = null, Exception? cause = null)
+    : Exception(message, cause)
+{
+    public int ExitCode => exitCode;
+
+    public string? Hint => hint;
+
+    /// <summary>Printed below the message, one per line, for example compose problems.</summary>
+    public IReadOnlyList<string> Details { get; init; } = [];
+
+    /// <summary>The API's stable problem code; null if the error did not come from the API.</summary>
+    public string? Code { get; init; }
+
+    /// <summary>Returns the same error with the name of the object that it is about.</summary>
+    public CliException About(string name) => new(exitCode, $"{name}: {Message}", hint, this) { Details = Details, Code = Code };
+
+    /// <summary>Returns the same error with another exit code.</summary>
+    public CliException EndingWith(int otherCode) => new(otherCode, Message, hint, this) { Details = Details, Code = Code };
+
+    /// <summary>The other side is not a gantry server, or is an incompatible one.</summary>
+    public static CliException OfStranger(string message, Exception? cause = null) =>
+        new(Output.ExitCode.Error, message, "The client and the server may have different versions, or a proxy may have responded. Check with: gantry version", cause);
+
+    public static CliException Usage(string message, string? hint = null) => new(Output.ExitCode.Usage, message, hint);
+}

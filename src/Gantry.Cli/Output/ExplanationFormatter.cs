@@ -1,0 +1,66 @@
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Output;
+
+/// <summary>Formats an explanation for people: the sentence first, then numbers, nodes, last log lines and the fix.</summary>
+internal static class ExplanationFormatter
+{
+    public static void Print(Printer printer, Explanation explanation)
+    {
+        printer.Line($"{explanation.Subject}: {explanation.State}");
+        printer.Line(TerminalTextSanitizer.Of(explanation.Summary));
+        if (explanation.Facts.Count > 0)
+        {
+            printer.Line();
+            var width = explanation.Facts.Max(f => f.Name.Length);
+            foreach (var fact in explanation.Facts)
+                printer.Line($"  {fact.Name.PadRight(width)}  {TerminalTextSanitizer.Of(fact.Value)}");
+        }
+
+        PrintNodes(printer, explanation.Nodes);
+        if (explanation.LastLogLines.Count > 0)
+        {
+            printer.Line();
+            printer.Line("Last lines of output:");
+            foreach (var line in explanation.LastLogLines)
+                printer.Line($"  {TerminalTextSanitizer.Of(line)}");
+        }
+
+        if (explanation.Fix is { } fix)
+        {
+            printer.Line();
+            printer.Line($"{printer.Paint("Fix:", Colour.Green)} {TerminalTextSanitizer.Of(fix)}");
+        }
+    }
+
+    private static void PrintNodes(Printer printer, IReadOnlyList<NodeFitResult> nodes)
+    {
+        if (nodes.Count == 0)
+            return;
+        printer.Line();
+        printer.Line("Nodes:");
+        PrintScores(printer, [.. nodes.Where(n => n.Score.Count > 0)]);
+        var others = nodes.Where(n => n.Score.Count == 0).ToList();
+        var width = others.Select(n => n.Node.Length).DefaultIfEmpty().Max();
+        foreach (var node in others)
+        {
+            var fits = node.Fits ? printer.Paint("fits", Colour.Green) : printer.Paint("no", Colour.Red);
+            printer.Line($"  {node.Node.PadRight(width)}  {fits}: {TerminalTextSanitizer.Of(string.Join("; ", node.Reasons))}");
+        }
+    }
+
+    // All nodes of a task have the same kinds of scores, so the first one provides the headers.
+    private static void PrintScores(Printer printer, List<NodeFitResult> nodes)
+    {
+        if (nodes.Count == 0)
+            return;
+        List<List<string>> rows =
+        [
+            ["node", .. nodes[0].Score.Select(f => f.Name)],
+            .. nodes.Select(n => (List<string>)[n.HasTask ? n.Node + " *" : n.Node, .. n.Score.Select(f => f.Value)]),
+        ];
+        var widths = Enumerable.Range(0, rows[0].Count).Select(column => rows.Max(row => row[column].Length)).ToList();
+        foreach (var row in rows)
+            printer.Line(TerminalTextSanitizer.Of($"  {string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column])))}").TrimEnd());
+    }
+}

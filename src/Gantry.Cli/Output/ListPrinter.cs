@@ -1,0 +1,126 @@
+using System.Text.Json;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Output;
+
+/// <summary>Prints a list of items in the requested format.</summary>
+internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, OutputFormat form, ItemFilter<T> filter, bool isFull)
+    where T : class
+{
+    public void Print(ListResponse<T> list)
+    {
+        var items = list.Items.Where(filter.Matches).Select(item => shape.Shown?.Invoke(item) ?? item).ToList();
+        if (shape.Order is { } order)
+            items = [.. items.Order(Comparer<T>.Create(order))];
+        switch (form)
+        {
+            case OutputFormat.Json:
+                printer.Line(JsonFormatter.OfList(items, list, shape.Json));
+                break;
+            case OutputFormat.Yaml:
+                PrintYaml(items, list);
+                break;
+            case OutputFormat.Table table:
+                PrintLines(TableOf(items, table.IsWide).Lines());
+                break;
+            case OutputFormat.Template { Text.IsTable: true } template:
+                PrintTemplateTable(items, template.Text);
+                break;
+            default:
+                PrintLines(Lines(items));
+                break;
+        }
+    }
+
+    /// <summary>Prints a single item without a list around it.</summary>
+    public void PrintOne(T item)
+    {
+        if (form is OutputFormat.Json)
+            printer.Line(JsonFormatter.Of(item, shape.Json));
+        else if (form is OutputFormat.Yaml)
+            printer.Line(JsonToYamlConverter.Of(item, shape.Json));
+        else
+            Print(new ListResponse<T>([item], ""));
+    }
+
+    /// <summary>
+    /// Prints a row below a table, or a document after a list, that was already printed; nothing if the filter excludes
+    /// the item.
+    /// </summary>
+    public void PrintRow(T item)
+    {
+        if (!filter.Matches(item))
+            return;
+        if (form is OutputFormat.Table table)
+            PrintLines(TableOf([item], table.IsWide).RowLines());
+        else if (form is OutputFormat.Yaml)
+            PrintLines([JsonToYamlConverter.Separator, JsonToYamlConverter.Of(item, shape.Json)]);
+        else
+            PrintLines(Lines([item]));
+    }
+
+    /// <summary>Prints that an item was removed, in formats for people and in YAML. Lists of names or ids cannot show this.</summary>
+    public void PrintRemoved(T item)
+    {
+        if (!filter.Matches(item))
+            return;
+        if (form is OutputFormat.Table)
+            printer.Line($"{shape.Name(item)} was removed.");
+        else if (form is OutputFormat.Yaml)
+            PrintLines([JsonToYamlConverter.Separator, $"removed: {shape.Name(item)}"]);
+    }
+
+    public bool Shows(T item) => filter.Matches(item);
+
+    private IEnumerable<string> Lines(List<T> items) => form switch
+    {
+        OutputFormat.Ids => items.Select(shape.Id),
+        OutputFormat.Names => items.Select(shape.Name),
+        OutputFormat.Template template => items.Select((item, i) => Templated(items, i, template.Text)),
+        _ => items.Select(item => JsonFormatter.Of(item, shape.Json, isIndented: false)),
+    };
+
+    private void PrintLines(IEnumerable<string> lines)
+    {
+        foreach (var line in lines)
+            printer.Line(line);
+    }
+
+    private void PrintYaml(List<T> items, ListResponse<T> list)
+    {
+        using var json = JsonDocument.Parse(JsonFormatter.OfList(items, list, shape.Json));
+        printer.Line(JsonToYamlConverter.Of(json.RootElement));
+    }
+
+    private TextTable TableOf(List<T> items, bool isWide)
+    {
+        var columns = shape.Columns.Where(c => isWide || !c.IsWide).ToList();
+        var table = new TextTable([.. columns.Select(c => c.Header)]);
+        for (var i = 0; i < items.Count; i++)
+        {
+            var context = ContextOf(items, i, isFull);
+            table.Add([.. columns.Select(c => c.Text(items[i], context))]);
+        }
+
+        return table;
+    }
+
+    private void PrintTemplateTable(List<T> items, FormatTemplate template)
+    {
+        var table = new TextTable(template.Header().Split('\t'));
+        for (var i = 0; i < items.Count; i++)
+            table.Add(Templated(items, i, template).Split('\t'));
+        PrintLines(table.Lines());
+    }
+
+    private string Templated(List<T> items, int index, FormatTemplate template)
+    {
+        var context = ContextOf(items, index, isFull);
+        var cells = shape.Columns.ToDictionary(
+            c => c.Header.Replace(" ", ""), c => c.Text(items[index], context), StringComparer.OrdinalIgnoreCase);
+        return template.Write(cells, JsonSerializer.SerializeToElement(items[index], shape.Json));
+    }
+
+    private TableCellContext<T> ContextOf(List<T> items, int index, bool full) =>
+        new(printer.Environment.Time.GetUtcNow(), full, index > 0 ? items[index - 1] : null);
+}

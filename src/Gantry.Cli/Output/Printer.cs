@@ -1,0 +1,109 @@
+using System.Text;
+
+namespace Gantry.Cli.Output;
+
+/// <summary>Writes all output for the user.</summary>
+internal sealed class Printer(CliEnvironment environment)
+{
+    private readonly HashSet<string> _warned = [];
+
+    public CliEnvironment Environment => environment;
+
+    public bool IsTerminal => environment.OutIsTerminal;
+
+    public void Line(string text = "")
+    {
+        environment.Out.Write(text);
+        environment.Out.Write('\n');
+    }
+
+    /// <summary>Writes text unchanged, for example a part of a redrawn screen.</summary>
+    public void Raw(string text) => environment.Out.Write(text);
+
+    /// <summary>Flushes the output.</summary>
+    public void Flush() => environment.Out.Flush();
+
+    /// <summary>Prints information for the user that scripts need not parse.</summary>
+    public void Note(string text) => ErrorLine(text);
+
+    /// <summary>Prints a warning, each text only once: a change would repeat the warnings of the plan that was confirmed.</summary>
+    public void Warning(string text)
+    {
+        if (_warned.Add(text))
+            ErrorLine($"warning: {Indented(text, "  ")}");
+    }
+
+    /// <summary>Prints a warning as part of the output.</summary>
+    public void WarningLine(string text)
+    {
+        _warned.Add(text);
+        Line($"  {Paint("!", Colour.Yellow)} {Indented(text, "    ")}");
+    }
+
+    // Keeps line breaks: a quoted line of a compose file has a caret below it, which only makes sense on a separate line.
+    private static string Indented(string text, string indent) => string.Join($"\n{indent}", text.Split('\n').Select(TerminalTextSanitizer.Of));
+
+    public void Error(CliException problem)
+    {
+        FlushIfRead();
+        ErrorLine($"error: {TerminalTextSanitizer.Of(problem.Message)}");
+        foreach (var detail in problem.Details)
+            ErrorLine($"  {TerminalTextSanitizer.Of(detail)}");
+        if (problem.Hint is { } hint)
+            Hint(hint);
+    }
+
+    /// <summary>Prints a suggestion for the next step.</summary>
+    public void Hint(string text)
+    {
+        FlushIfRead();
+        ErrorLine($"hint: {TerminalTextSanitizer.Of(text)}");
+    }
+
+    public string Paint(string text, Colour colour) =>
+        environment.UsesColour && text.Length > 0 ? $"\e[{(int)colour}m{text}\e[0m" : text;
+
+    /// <summary>Asks on the terminal; any answer but y or yes means no.</summary>
+    public async Task<bool> ConfirmAsync(string question, CancellationToken ct)
+    {
+        await environment.Out.WriteAsync($"{question} [y/N] ");
+        await environment.Out.FlushAsync(ct);
+        var answer = await ReadLineAsync(ct);
+        return answer?.Trim().ToLowerInvariant() is "y" or "yes";
+    }
+
+    /// <summary>Reads a line byte by byte, because the input after it belongs to another reader.</summary>
+    /// <returns>Null at the end of input.</returns>
+    public async Task<string?> ReadLineAsync(CancellationToken ct)
+    {
+        var line = new List<byte>();
+        var one = new byte[1];
+        while (await environment.In.ReadAsync(one, ct) == 1 && one[0] != (byte)'\n')
+            line.Add(one[0]);
+        return line.Count == 0 && one[0] != (byte)'\n' ? null : Encoding.UTF8.GetString([.. line]).TrimEnd('\r');
+    }
+
+    private void FlushIfRead()
+    {
+        try
+        {
+            environment.Out.Flush();
+        }
+        catch (Exception e) when (e is OutputClosedException or CliException)
+        {
+            // The error must still be reported, and this may be its cause.
+        }
+    }
+
+    private void ErrorLine(string text)
+    {
+        try
+        {
+            environment.Error.Write($"{text}\n");
+        }
+        catch (Exception e) when (e is OutputClosedException or CliException)
+        {
+            // Nobody can read the message; the command and its exit code are not affected.
+        }
+    }
+}

@@ -1,0 +1,20 @@
+using Gantry.Model.Deployments;
+
+namespace Gantry.Cli.Output.Progress;
+
+internal sealed class SilentProgress : IProgressView
+{
+    public bool ShowsElapsed => false;
+
+    public void Show(Deployment deployment)
+    {
+    }
+
+    public void Tick()
+    {
+    }
+
+    public void Leave()
+    {
+    }
+}

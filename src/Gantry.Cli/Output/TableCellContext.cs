@@ -1,0 +1,13 @@
+namespace Gantry.Cli.Output;
+
+/// <param name="IsFull"><c>--no-trunc</c>: nothing is truncated.</param>
+/// <param name="Above">The item in the previous row; null in the first row.</param>
+internal readonly record struct TableCellContext<T>(DateTimeOffset Now, bool IsFull, T? Above)
+    where T : class
+{
+    private const string Ellipsis = "…";
+
+    public string Id(string id) => IsFull || id.Length <= Model.Ids.RandomId.ShownLength ? id : id[..Model.Ids.RandomId.ShownLength];
+
+    public string Cut(string text, int length) => IsFull || text.Length <= length ? text : text[..(length - 1)] + Ellipsis;
+}

@@ -1,0 +1,37 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Remote;
+
+/// <summary>The gantry binary to upload to another machine.</summary>
+/// <param name="Architecture">The kernel's name for it; null if unknown: the machine itself will show whether the binary runs.</param>
+/// <param name="Hash">SHA-256 in hexadecimal.</param>
+internal sealed record BinaryUpload(string Path, string? Architecture, string Hash, long Bytes)
+{
+    /// <param name="named">Path of another binary than this one.</param>
+    /// <exception cref="CliException">There is no binary that can be copied.</exception>
+    public static async Task<BinaryUpload> OfAsync(string? named, CancellationToken ct)
+    {
+        if (named is null && File.Exists(System.IO.Path.Combine(AppContext.BaseDirectory, "gantry.dll")))
+            throw CliException.Usage("This development build consists of several files and cannot be copied to another machine.", "Build a single binary with ./dev publish, then run it or pass it with --binary.");
+        var path = named ?? Environment.ProcessPath ?? throw new InvalidOperationException("Cannot determine the path of the running binary.");
+        try
+        {
+            await using var file = File.OpenRead(path);
+            var hash = Convert.ToHexStringLower(await SHA256.HashDataAsync(file, ct));
+            return new BinaryUpload(path, named is null ? KernelName(RuntimeInformation.ProcessArchitecture) : null, hash, file.Length);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw CliException.Usage($"Cannot read the binary: {e.Message}", "Specify another file with --binary.");
+        }
+    }
+
+    private static string KernelName(Architecture architecture)
+    {
+        if (architecture == System.Runtime.InteropServices.Architecture.X64)
+            return "x86_64";
+        return architecture == System.Runtime.InteropServices.Architecture.Arm64 ? "aarch64" : architecture.ToString().ToLowerInvariant();
+    }
+}

@@ -1,0 +1,57 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Remote;
+
+/// <summary>Runs a local program with an argument list, never through a shell.</summary>
+internal sealed record ProcessResult(int ExitCode, string Output, string Errors)
+{
+    /// <param name="input">Sent to the program completely; null sends nothing.</param>
+    /// <exception cref="CliException">The program is not installed.</exception>
+    /// <exception cref="TimeoutException">The program timed out and was killed.</exception>
+    public static async Task<ProcessResult> OfAsync(string program, IEnumerable<string> arguments, Stream? input, TimeSpan within, CancellationToken ct)
+    {
+        using var process = new Process();
+        process.StartInfo = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+        try
+        {
+            process.Start();
+        }
+        catch (Win32Exception)
+        {
+            throw new CliException(Cli.Output.ExitCode.Error, $"Command {program} not found on this machine.", "Install the SSH client: apt-get install openssh-client (dnf install openssh-clients, apk add openssh-client).");
+        }
+
+        using var deadline = new CancellationTokenSource(within, TimeProvider.System);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, deadline.Token);
+        try
+        {
+            var output = process.StandardOutput.ReadToEndAsync(both.Token);
+            var errors = process.StandardError.ReadToEndAsync(both.Token);
+            await SendAsync(process.StandardInput, input, both.Token);
+            await process.WaitForExitAsync(both.Token);
+            return new ProcessResult(process.ExitCode, await output, await errors);
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill(entireProcessTree: true);
+            ct.ThrowIfCancellationRequested();
+            throw new TimeoutException($"{program} timed out after {within.TotalSeconds:0} s.");
+        }
+    }
+
+    private static async Task SendAsync(StreamWriter writer, Stream? input, CancellationToken ct)
+    {
+        try
+        {
+            if (input is not null)
+                await input.CopyToAsync(writer.BaseStream, ct);
+            writer.Close();
+        }
+        catch (IOException)
+        {
+            // It exited before it had read everything: its exit code and last output tell why.
+        }
+    }
+}

@@ -1,0 +1,30 @@
+using Gantry.Model.Ids;
+
+namespace Gantry.Cli.Remote;
+
+/// <summary>Facts about a remote machine, as reported by look.sh.</summary>
+/// <param name="Architecture">The kernel's name for it: <c>x86_64</c>.</param>
+/// <param name="System">The name in its os-release file.</param>
+/// <param name="Root"><c>yes</c>, <c>sudo</c> or <c>no</c>.</param>
+/// <param name="Installer">apt-get, dnf or apk; empty if it has none of them.</param>
+/// <param name="EngineVersion">Version of the running engine; empty if none responds.</param>
+/// <param name="BinaryHash">SHA-256 of the installed gantry; empty if none is installed.</param>
+/// <param name="Node">The node that this machine already is in some cluster; null if none.</param>
+internal sealed record RemoteMachine(
+    string Os, string Architecture, string System, string Root, string Installer, bool HasSystemd, bool HasTools, string EngineVersion, string BinaryHash, bool HasServer, NodeId? Node)
+{
+    public bool ThroughSudo => Root == "sudo";
+
+    public bool IsReadyForTasks => EngineVersion.Length > 0 && HasTools;
+
+    public static RemoteMachine Parse(string text)
+    {
+        // The user's shell may print greetings in between.
+        var found = text.Split('\n').Select(l => l.Trim().Split('=', 2)).Where(w => w.Length == 2).GroupBy(w => w[0]).ToDictionary(g => g.Key, g => g.Last()[1]);
+        return new RemoteMachine(
+            Of("os"), Of("arch"), Of("system"), Of("root"), Of("installer"), Of("systemd") == "yes", Of("tools") == "yes", Of("engine"), Of("gantry"), Of("server") == "yes",
+            Of("node") is { Length: > 0 } node ? NodeId.Parse(node) : null);
+
+        string Of(string key) => found.GetValueOrDefault(key, "");
+    }
+}

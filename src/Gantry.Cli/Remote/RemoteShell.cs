@@ -1,0 +1,75 @@
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Remote;
+
+/// <summary>Runs scripts on another machine with the system's ssh. Errors include the last lines of the machine's output.</summary>
+internal sealed class RemoteShell(SshTarget target, SshSettings settings)
+{
+    /// <summary>ssh's exit code if ssh itself failed, not the command.</summary>
+    private const int OwnFailure = 255;
+
+    private const int MostLastWords = 8;
+
+    public SshTarget Target => target;
+
+    /// <param name="input">Standard input of the script; sent completely.</param>
+    /// <param name="advice">What to do if the script itself fails.</param>
+    /// <returns>The script's output without the last line end.</returns>
+    /// <exception cref="CliException">The script failed or could not be run.</exception>
+    public async Task<string> RunAsync(RemoteScript script, IReadOnlyList<string> arguments, Stream? input, bool throughSudo, TimeSpan within, string advice, CancellationToken ct)
+    {
+        ProcessResult run;
+        try
+        {
+            run = await ProcessResult.OfAsync("ssh", [.. settings.ArgumentsFor(target), script.CommandLine(arguments, throughSudo)], input, within, ct);
+        }
+        catch (TimeoutException)
+        {
+            throw new CliException(ExitCode.Error, $"{target}: could not {script.Step}: timed out after {within.TotalMinutes:0.#} min.", advice);
+        }
+
+        // Ctrl-C reaches ssh too, which then says that it lost its connection.
+        ct.ThrowIfCancellationRequested();
+        if (run.ExitCode == 0)
+            return run.Output.TrimEnd();
+        throw run.ExitCode == OwnFailure
+            ? await ConnectionAsync(run, script, ct)
+            : new CliException(ExitCode.Error, $"{target}: could not {script.Step} (exit code {run.ExitCode}).", advice) { Details = LastWords(run) };
+    }
+
+    private async Task<CliException> ConnectionAsync(ProcessResult run, RemoteScript script, CancellationToken ct)
+    {
+        if (run.Errors.Contains("IDENTIFICATION HAS CHANGED", StringComparison.Ordinal))
+        {
+            return new CliException(
+                ExitCode.Error,
+                $"The host key of {target} has changed; nothing was sent.",
+                $"If the machine was reinstalled, run ssh-keygen -R {target.Host} and retry. If not, someone may be intercepting the connection.")
+            {
+                Details = LastWords(run),
+            };
+        }
+
+        if (!run.Errors.Contains("Host key verification failed", StringComparison.Ordinal))
+        {
+            return new CliException(
+                ExitCode.Error,
+                $"{target}: could not {script.Step}: SSH connection failed.",
+                $"Test the connection with: ssh {target.Login} true. Set a key with --identity and other options with --ssh-option.")
+            {
+                Details = LastWords(run),
+            };
+        }
+
+        var fingerprint = settings.KnownHosts is null ? SshHostKeyReader.FingerprintToTell(await SshHostKeyReader.ShownAsync(target, settings, ct)) : null;
+        return new CliException(
+            ExitCode.Error,
+            fingerprint is null ? $"The host key of {target} does not match --host-key; nothing was sent." : $"The host key of {target} is not known on this machine; nothing was sent. Its fingerprint is {fingerprint}.",
+            fingerprint is null
+                ? $"Connect once manually and verify the key: ssh {target.Login} true"
+                : $"To verify the fingerprint, run ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub on the machine. If it matches, retry with --host-key {fingerprint}.");
+    }
+
+    private static string[] LastWords(ProcessResult run) =>
+        [.. $"{run.Output}\n{run.Errors}".Split('\n').Select(l => l.TrimEnd()).Where(l => l.Length > 0).TakeLast(MostLastWords)];
+}

@@ -1,0 +1,62 @@
+using System.Globalization;
+using System.Text;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Compose;
+
+/// <summary>
+/// Formats problems for people. An error shows its position, message, the line with a caret below it, and the likely
+/// fix. Warnings and notes take one line each, so that a file with twenty unset variables stays readable.
+/// </summary>
+public static class ComposeProblemFormatter
+{
+    private const int ShownWidth = 100;
+
+    /// <param name="bundle">Has the files from which lines are quoted.</param>
+    public static string Write(IEnumerable<ComposeProblem> problems, Bundle bundle)
+    {
+        var files = bundle.ComposeFiles.Concat(bundle.Files).GroupBy(f => f.Path).ToDictionary(g => g.Key, g => g.First().Content.Split('\n'));
+        var text = new StringBuilder();
+        foreach (var problem in problems)
+        {
+            if (problem.Severity is not ProblemSeverity.Error)
+            {
+                text.Append(problem).Append(" [").Append(problem.Code).Append("]\n");
+                continue;
+            }
+
+            text.Append(CultureInfo.InvariantCulture, $"{problem.File}:{problem.Line}:{problem.Column}: {problem.SeverityName}: {problem.Message} [{problem.Code}]\n");
+            if (files.TryGetValue(problem.File, out var lines) && problem.Line >= 1 && problem.Line <= lines.Length)
+                AppendQuote(text, problem, lines[problem.Line - 1].TrimEnd('\r'));
+            if (problem.Hint is not null)
+                text.Append("  ").Append(problem.Hint).Append('\n');
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>Formats a problem on one line and without its severity, which the caller shows.</summary>
+    public static string Plain(ComposeProblem problem) =>
+        $"{problem.File}:{problem.Line}:{problem.Column}: {problem.Message}{(problem.Hint is null ? "" : " " + problem.Hint)}";
+
+    /// <summary>Returns the line of a problem without control characters; null if the bundle does not have it.</summary>
+    public static string? LineOf(ComposeProblem problem, Bundle bundle) =>
+        bundle.ComposeFiles.Concat(bundle.Files).FirstOrDefault(f => f.Path == problem.File)?.Content.Split('\n').ElementAtOrDefault(problem.Line - 1) is { } line
+            ? Printable(line.TrimEnd('\r'))
+            : null;
+
+    private static void AppendQuote(StringBuilder text, ComposeProblem problem, string line)
+    {
+        var column = Math.Clamp(problem.Column - 1, 0, line.Length);
+        var from = Math.Max(0, column - (ShownWidth / 2));
+        var shown = line.Substring(from, Math.Min(ShownWidth, line.Length - from));
+        var number = problem.Line.ToString(CultureInfo.InvariantCulture);
+
+        // Keep tabs before the caret, so that both lines have the same width; other control characters could move the cursor.
+        var gap = string.Concat(line.AsSpan(from, column - from).ToArray().Select(c => c is '\t' ? '\t' : ' '));
+        text.Append("  ").Append(number).Append(" | ").Append(Printable(shown)).Append('\n');
+        text.Append("  ").Append(' ', number.Length).Append(" | ").Append(gap).Append("^\n");
+    }
+
+    private static string Printable(string line) => string.Concat(line.Select(c => char.IsControl(c) && c is not '\t' ? '?' : c));
+}

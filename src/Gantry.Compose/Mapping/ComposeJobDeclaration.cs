@@ -1,0 +1,18 @@
+using Gantry.Model.Services;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary><c>x-gantry.job</c> while its keys are being read.</summary>
+internal sealed class ComposeJobDeclaration
+{
+    public JobPolicy Policy { get; set; } = JobPolicy.Default;
+
+    /// <summary>Null when nothing is set that the rest of the service does not say.</summary>
+    public JobPolicy? Settings => Policy == JobPolicy.Default ? null : Policy;
+
+    public ValueWithPosition<int>? Completions { get; set; }
+
+    public ValueWithPosition<int>? Retries { get; set; }
+
+    public ValueWithPosition<TimeSpan>? Backoff { get; set; }
+}

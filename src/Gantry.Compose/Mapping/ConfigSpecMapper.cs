@@ -1,0 +1,32 @@
+using Gantry.Compose.Values;
+using Gantry.Model.Configs;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary>The keys of a top-level config.</summary>
+internal static class ConfigSpecMapper
+{
+    private static readonly string[] Sources = ["file", "environment", "content"];
+
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ConfigSpec>> Table = new(
+        "configs.*",
+        new Dictionary<string, Action<ImmutableRecordBuilder<ConfigSpec>, YamlValue>>
+        {
+            ["content"] = static (d, v) => d.Value = d.Value with { Content = v.Anything() },
+            ["environment"] = static (d, v) => d.Value = d.Value with { Environment = v.Word() },
+            ["external"] = static (d, v) => d.Value = d.Value with { External = v.Bool() ?? false },
+            ["file"] = static (d, v) => d.Value = d.Value with { File = v.Word() },
+            ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
+            ["name"] = static (d, v) => d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
+            ["template_driver"] = static (d, v) => d.Value = d.Value with { TemplateDriver = v.WordIfAny() },
+        });
+
+    public static ConfigSpec Read(YamlValue value)
+    {
+        var draft = new ImmutableRecordBuilder<ConfigSpec>(new ConfigSpec(""));
+        Table.Read(value, draft);
+        if (!draft.Value.External)
+            SecretSourceParser.Check(value, Sources);
+        return draft.Value;
+    }
+}

@@ -1,0 +1,29 @@
+using Gantry.Model.Configs;
+using Gantry.Model.Networks;
+using Gantry.Model.Secrets;
+using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary>Networks, volumes, secrets and configs that services can refer to while they are mapped.</summary>
+/// <param name="Networks">By key in the file.</param>
+/// <param name="Volumes">By key in the file.</param>
+/// <param name="DeclaredSecrets">By key in the file.</param>
+/// <param name="DeclaredConfigs">By key in the file.</param>
+internal sealed record DeclaredStackResources(
+    string StackName,
+    Bundle Bundle,
+    IReadOnlyDictionary<string, NetworkSpec> Networks,
+    IReadOnlyDictionary<string, VolumeSpec> Volumes,
+    IReadOnlyDictionary<string, SecretSpec> DeclaredSecrets,
+    IReadOnlyDictionary<string, ConfigSpec> DeclaredConfigs,
+    ComposeProblemCollector Log)
+{
+    public const string DefaultNetwork = "default";
+
+    /// <summary>Services whose IPC namespace others use: the engine shares that of a container only if it was created for it.</summary>
+    public HashSet<string> IpcHosts { get; } = [];
+
+    public string FullName(string key) => $"{StackName}_{key}";
+}

@@ -1,0 +1,24 @@
+using Gantry.Compose.Values;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary>Keys that include content from elsewhere. They are resolved and removed before services are mapped.</summary>
+internal static class ExtendsAndIncludeMapper
+{
+    public static readonly ComposeKeyTable<ExtendsDeclaration> Extends = new(
+        "services.*.extends",
+        new Dictionary<string, Action<ExtendsDeclaration, YamlValue>>
+        {
+            ["file"] = static (d, v) => d.File = v.Word(),
+            ["service"] = static (d, v) => d.Service = v.Word(),
+        });
+
+    public static readonly ComposeKeyTable<IncludeDeclaration> Include = new(
+        "include[]",
+        new Dictionary<string, Action<IncludeDeclaration, YamlValue>>
+        {
+            ["env_file"] = static (d, v) => d.EnvFiles = v.Words(),
+            ["path"] = static (d, v) => d.Paths = v.Words(),
+            ["project_directory"] = static (d, v) => d.ProjectDirectory = v.Word(),
+        });
+}

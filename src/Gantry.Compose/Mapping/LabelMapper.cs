@@ -1,0 +1,47 @@
+using Gantry.Compose.Interpolation;
+using Gantry.Compose.Values;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary>Parses labels. Files may not set the labels by which Gantry finds its own containers.</summary>
+internal static class LabelMapper
+{
+    private const string Reserved = "dev.gantry.";
+
+    public static IReadOnlyDictionary<string, string> Read(YamlValue value)
+    {
+        var labels = value.Texts();
+        CheckNotReserved(value, labels.Keys);
+        return labels;
+    }
+
+    /// <summary>
+    /// Reads label files like env files, except that their values can refer to earlier labels and not to the
+    /// environment. source: compose-go WithServicesLabelsResolved
+    /// </summary>
+    public static void ReadFiles(ServiceDeclaration service, YamlValue value)
+    {
+        foreach (var item in value.Items())
+        {
+            if (item.Word() is not { } path)
+                continue;
+            if (service.Scope.Bundle.Find(path) is not { } file)
+            {
+                item.Error("file_missing", $"Label file {ComposeProblemCollector.Quote(path)} not found.", "Create the file, or correct the path.");
+                continue;
+            }
+
+            var parsed = DotenvParser.Parse(file.Path, file.Content, service.FileLabels.GetValueOrDefault);
+            item.Log.Errors(parsed.Problems);
+            CheckNotReserved(item, parsed.Values.Keys);
+            foreach (var (name, text) in parsed.Values)
+                service.FileLabels[name] = text;
+        }
+    }
+
+    private static void CheckNotReserved(YamlValue value, IEnumerable<string> names)
+    {
+        foreach (var label in names.Where(l => l.StartsWith(Reserved, StringComparison.Ordinal)))
+            value.Error("reserved_label", $"{value.Path} sets {ComposeProblemCollector.Quote(label)}, but labels starting with {Reserved} are reserved for Gantry.", "Use another name.");
+    }
+}

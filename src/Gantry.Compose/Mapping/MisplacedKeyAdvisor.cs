@@ -1,0 +1,59 @@
+using Gantry.Compose.Reading;
+using Gantry.Compose.Values;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary>Suggests the right place for a misplaced key.</summary>
+internal static class MisplacedKeyAdvisor
+{
+    // Keys of compose file versions 1 and 2.
+    private static readonly Dictionary<string, string> Old = new(StringComparer.Ordinal)
+    {
+        ["net"] = "Use `network_mode` or `networks` instead.",
+        ["log_driver"] = "Use `driver` under `logging` instead.",
+        ["log_opt"] = "Use `options` under `logging` instead.",
+        ["volume_driver"] = "Set `driver` on the volume under the top-level `volumes` instead.",
+        ["dockerfile"] = "Use `dockerfile` under `build` instead.",
+    };
+
+    /// <param name="place">The place of the mapping, as in <see cref="ComposeKeyTable{T}.Place"/>.</param>
+    /// <param name="near">The keys that are valid there.</param>
+    /// <returns>A sentence; null if there is no similar key.</returns>
+    public static string? For(string key, YamlNode value, string place, IEnumerable<string> near)
+    {
+        if (place.Length == 0 && value is YamlNode.Mapping service && (service.Find("image") ?? service.Find("build")) is not null)
+            return "This looks like a service: indent it under `services:`.";
+        if (place == "services.*" && Old.TryGetValue(key, out var today))
+            return today;
+        return SpellingAdvisor.Nearest(key, near) is { } meant && Distance(meant, key) ? $"Did you mean `{meant}`?" : Elsewhere(key, place) ?? Misspelt(key, near);
+    }
+
+    private static string? Misspelt(string key, IEnumerable<string> near) => SpellingAdvisor.Nearest(key, near) is { } meant ? $"Did you mean `{meant}`?" : null;
+
+    // A key with one letter more or less is a typing mistake, even if the same key exists elsewhere.
+    private static bool Distance(string meant, string key) => Math.Abs(meant.Length - key.Length) <= 1 && meant[0] == key[0];
+
+    private static string? Elsewhere(string key, string place)
+    {
+        var owner = SupportedComposeKeys.Tables
+            .Where(t => t.Keys.Contains(key) && (IsBelow(t.Place, place) || IsBelow(place, t.Place)))
+            .OrderBy(t => !IsBelow(t.Place, place))
+            .ThenBy(t => Math.Abs(t.Place.Length - place.Length))
+            .FirstOrDefault();
+        if (owner is null)
+            return null;
+        return IsBelow(owner.Place, place)
+            ? $"`{key}` belongs under {Shown(owner.Place[place.Length..].TrimStart('.'))}."
+            : owner.Place == "services.*" ? $"`{key}` belongs directly under the service; indent it less." : $"`{key}` belongs under {Shown(owner.Place)}; indent it less.";
+    }
+
+    private static bool IsBelow(string place, string above) =>
+        above.Length == 0 ? place is "services.*" : place.Length > above.Length && place.StartsWith(above, StringComparison.Ordinal) && place[above.Length] is '.' or '[';
+
+    private static string Shown(string place) => place switch
+    {
+        "services.*" => "a service",
+        _ when place.EndsWith(".*", StringComparison.Ordinal) => $"an entry of `{place[..^2].Replace(".*", "", StringComparison.Ordinal)}`",
+        _ => $"`{place.Replace("[]", "", StringComparison.Ordinal).Replace(".*", "", StringComparison.Ordinal)}`",
+    };
+}

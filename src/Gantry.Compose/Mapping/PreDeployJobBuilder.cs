@@ -1,0 +1,57 @@
+using Gantry.Model.Services;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary>
+/// <c>x-gantry.release.pre_deploy</c>: a command, such as a migration, that runs once with the new version of a service before any of
+/// its tasks is replaced. It becomes a job of the stack for which the service waits, so that it has runs, logs and a result like others.
+/// </summary>
+internal static class PreDeployJobBuilder
+{
+    public static List<ServiceSpec> AddJobs(List<ServiceSpec> services, IReadOnlyDictionary<string, ServiceDeclaration> drafts)
+    {
+        var names = services.Select(s => s.Name).ToHashSet(StringComparer.Ordinal);
+        var all = new List<ServiceSpec>(services.Count);
+        foreach (var service in services)
+        {
+            if (drafts[service.Name].PreDeploy is not { Count: > 0 } command)
+            {
+                all.Add(service);
+                continue;
+            }
+
+            var name = PreDeployJob.GetName(service.Name);
+            if (!names.Add(name))
+                drafts[service.Name].Value.Error("conflict", $"{drafts[service.Name].Value.Path}: its pre_deploy command runs as a service named {ComposeProblemCollector.Quote(name)}, but another service already has this name.", "Rename the other service.");
+            all.Add(service with { DependsOn = [.. service.DependsOn, new Dependency(name, DependencyCondition.CompletedSuccessfully)] });
+            all.Add(JobOf(service, name, command));
+        }
+
+        return [.. all.OrderBy(s => s.Name, StringComparer.Ordinal)];
+    }
+
+    // A migration that failed half way is not tried again by itself.
+    private static ServiceSpec JobOf(ServiceSpec service, string name, IReadOnlyList<string> command) =>
+        new(name, ContainerOf(service.Container, command), ServiceMode.ReplicatedJob)
+        {
+            Restart = new RestartPolicy(RestartCondition.None),
+            Placement = service.Placement,
+            DependsOn = service.DependsOn,
+            ImageByName = service.ImageByName,
+            Build = service.Build,
+        };
+
+    // What only one container can have, or what serves others, stays with the service.
+    private static ContainerSpec ContainerOf(ContainerSpec container, IReadOnlyList<string> command) => container with
+    {
+        Command = command,
+        HealthCheck = null,
+        Probes = [],
+        HostPorts = [],
+        PreStart = [],
+        PostStart = [],
+        PreStop = [],
+        MacAddress = null,
+        Networks = [.. container.Networks.Select(n => new NetworkAttachment(n.Network, []))],
+    };
+}

@@ -1,0 +1,37 @@
+using Gantry.Compose.Values;
+using Gantry.Model.Secrets;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary>The keys of a top-level secret.</summary>
+internal static class SecretSpecMapper
+{
+    private static readonly string[] Sources = ["file", "environment", "driver"];
+
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<SecretSpec>> Table = new(
+        "secrets.*",
+        new Dictionary<string, Action<ImmutableRecordBuilder<SecretSpec>, YamlValue>>
+        {
+            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.Word() },
+            ["driver_opts"] = static (d, v) => d.Value = d.Value with { DriverOptions = v.Texts() },
+            ["environment"] = static (d, v) => d.Value = d.Value with { Environment = v.Word() },
+            ["external"] = static (d, v) => d.Value = d.Value with { External = v.Bool() ?? false },
+            ["file"] = static (d, v) => d.Value = d.Value with { File = v.Word() },
+            ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
+            ["name"] = static (d, v) => d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
+            ["template_driver"] = static (d, v) => d.Value = d.Value with { TemplateDriver = v.WordIfAny() },
+        });
+
+    public static SecretSpec Read(YamlValue value)
+    {
+        var draft = new ImmutableRecordBuilder<SecretSpec>(new SecretSpec(""));
+        Table.Read(value, draft);
+        if (!draft.Value.External)
+            SecretSourceParser.Check(value, Sources);
+        else if (draft.Value.Driver is not null)
+            value.Error("external_conflict", $"{value.Path} is external, so 'driver' would have no effect.", "Remove 'driver', or remove 'external'.");
+        if (draft.Value is { Driver: null, DriverOptions.Count: > 0 })
+            value.Error("conflict", $"{value.Path} has driver_opts, but no driver.", "Add `driver`, or remove `driver_opts`.");
+        return draft.Value;
+    }
+}

@@ -1,0 +1,64 @@
+using System.Globalization;
+using Gantry.Compose.Reading;
+using Gantry.Compose.Values;
+using Gantry.Model.Services;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary><c>update_config</c> and <c>rollback_config</c>.</summary>
+internal static class UpdatePolicyMapper
+{
+    private static readonly Dictionary<string, UpdateFailureAction> Actions = new()
+    {
+        ["continue"] = UpdateFailureAction.Continue,
+        ["pause"] = UpdateFailureAction.Pause,
+        ["rollback"] = UpdateFailureAction.Rollback,
+    };
+
+    private static readonly Dictionary<string, UpdateOrder> Orders = new()
+    {
+        ["start-first"] = UpdateOrder.StartFirst,
+        ["stop-first"] = UpdateOrder.StopFirst,
+    };
+
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> Update = TableOf("services.*.deploy.update_config", isRollback: false);
+
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> Rollback = TableOf("services.*.deploy.rollback_config", isRollback: true);
+
+    public static UpdatePolicy Read(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> table)
+    {
+        var draft = new ImmutableRecordBuilder<UpdatePolicy>(UpdatePolicy.Default);
+        table.Read(value, draft);
+        return draft.Value;
+    }
+
+    private static ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> TableOf(string place, bool isRollback) => new(
+        place,
+        new Dictionary<string, Action<ImmutableRecordBuilder<UpdatePolicy>, YamlValue>>
+        {
+            ["delay"] = static (d, v) => d.Value = d.Value with { Delay = v.Duration() ?? default },
+            ["failure_action"] = (d, v) => d.Value = d.Value with { FailureAction = ActionOf(v, isRollback) },
+            ["max_failure_ratio"] = static (d, v) => d.Value = d.Value with { MaxFailureRatio = Ratio(v) },
+            ["monitor"] = static (d, v) => d.Value = d.Value with { Monitor = v.Duration() },
+            ["order"] = static (d, v) => d.Value = v.TryChoice(Orders, out var order) ? d.Value with { Order = order } : d.Value,
+            ["parallelism"] = static (d, v) => d.Value = d.Value with { Parallelism = v.Int() ?? 1 },
+        });
+
+    // source: swarmkit manager/orchestrator/update/updater.go
+    private static UpdateFailureAction? ActionOf(YamlValue value, bool isRollback)
+    {
+        if (!value.TryChoice(Actions, out var action))
+            return null;
+        if (isRollback && action is UpdateFailureAction.Rollback)
+            value.Log.Warn(value.Position, "no_effect", $"{value.Path}: a failed rollback cannot be rolled back; it is paused instead.", "Use pause.");
+        return action;
+    }
+
+    private static double Ratio(YamlValue value)
+    {
+        if (value.Node is YamlNode.Scalar scalar && double.TryParse(scalar.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out var ratio) && ratio is >= 0 and <= 1)
+            return ratio;
+        value.Error("bad_number", $"{value.Path} must be a number from 0 to 1, but it is {value.Shown}.", "For example 0.1.");
+        return 0;
+    }
+}

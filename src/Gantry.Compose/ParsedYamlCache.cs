@@ -1,0 +1,23 @@
+using Gantry.Compose.Reading;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Compose;
+
+/// <summary>
+/// Caches parsed YAML files: a client computes a bundle's needs twice and then reads it. Nodes are immutable, so
+/// sharing them is safe. Not thread-safe.
+/// </summary>
+public sealed class ParsedYamlCache
+{
+    private readonly Dictionary<BundleFile, IReadOnlyList<YamlNode>> _documents = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Returns the documents of the file; null if it is not valid YAML, and the reason is then logged on each call.</summary>
+    internal IReadOnlyList<YamlNode>? Read(BundleFile file, ComposeProblemCollector log)
+    {
+        if (_documents.TryGetValue(file, out var known))
+            return known;
+        if (YamlParser.Read(file.Path, file.Content, log) is not { } documents)
+            return null;
+        return _documents[file] = documents;
+    }
+}

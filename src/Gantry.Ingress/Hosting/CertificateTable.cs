@@ -1,0 +1,77 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Gantry.Model.Ingress;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+
+namespace Gantry.Ingress.Hosting;
+
+/// <summary>Finds the certificate for a host name: an exact one before a wildcard. Replaced as a whole with each configuration.</summary>
+internal sealed class CertificateTable
+{
+    private volatile IReadOnlyDictionary<string, LoadedCertificate> _byHost = new Dictionary<string, LoadedCertificate>();
+
+    private volatile Dictionary<string, TlsAlpnChallengeCertificate> _proofs = [];
+
+    /// <summary>Whether an ACME server may come and look at a certificate.</summary>
+    public bool HasProofs => _proofs.Count > 0;
+
+    /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
+    public TlsHandshakeCallbackOptions Handshakes => new()
+    {
+        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(_proofs.TryGetValue(GetServerName(context), out var proof) && TlsAlpnChallengeCertificate.IsAskedBy(context.Connection)
+            ? proof.Options
+            : OptionsFor(GetServerName(context), [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11])),
+    };
+
+    /// <summary>The same for HTTP/3, over which no ACME server asks.</summary>
+    public TlsHandshakeCallbackOptions QuicHandshakes => new()
+    {
+        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(OptionsFor(GetServerName(context), [SslApplicationProtocol.Http3])),
+    };
+
+    /// <summary>Certificates that cannot be read are left out; the manager checks them before it stores them.</summary>
+    public void Use(IReadOnlyList<IngressCertificate> certificates, IReadOnlyList<AcmeChallenge> challenges)
+    {
+        _proofs = challenges.Where(c => c.TlsHost is not null).DistinctBy(c => c.TlsHost).ToDictionary(c => c.TlsHost!, c => new TlsAlpnChallengeCertificate(c), StringComparer.OrdinalIgnoreCase);
+        var before = _byHost.Values.DistinctBy(s => s.Pem).ToDictionary(s => s.Pem);
+        var next = new Dictionary<string, LoadedCertificate>(StringComparer.Ordinal);
+        foreach (var certificate in certificates.Where(c => c.Pem is not null))
+        {
+            var shown = before.GetValueOrDefault(certificate.Pem!) ?? new LoadedCertificate(certificate.Pem!, ContextOf(certificate.Pem!));
+            foreach (var host in certificate.Hosts)
+                next.TryAdd(host, shown);
+        }
+
+        _byHost = next;
+    }
+
+    // .NET decodes an international name, which certificates have in its ASCII form.
+    private static string GetServerName(TlsHandshakeCallbackContext context) => new HostString(context.ClientHelloInfo.ServerName).ToUriComponent();
+
+    private SslServerAuthenticationOptions OptionsFor(string host, List<SslApplicationProtocol> protocols) => new()
+    {
+        ServerCertificateContext = Find(host) ?? throw new AuthenticationException("There is no certificate for this host."),
+        ApplicationProtocols = protocols,
+
+        // Set explicitly, or the machine's OpenSSL settings would decide.
+        EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+    };
+
+    private SslStreamCertificateContext? Find(string host)
+    {
+        var (name, known) = (IngressHostNameNormalizer.Normalize(host), _byHost);
+        var dot = name.IndexOf('.', StringComparison.Ordinal);
+        return known.TryGetValue(name, out var shown) || (dot > 0 && known.TryGetValue($"*{name[dot..]}", out shown)) || known.TryGetValue("*", out shown) ? shown.Context : null;
+    }
+
+    private static SslStreamCertificateContext ContextOf(string pem)
+    {
+        var chain = new X509Certificate2Collection();
+        chain.ImportFromPem(pem);
+        return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(pem, pem), [.. chain.Skip(1)], offline: true);
+    }
+
+    private sealed record LoadedCertificate(string Pem, SslStreamCertificateContext Context);
+}

@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using Gantry.Model.Ingress;
+
+namespace Gantry.Ingress.Hosting;
+
+/// <summary>A process that answers requests on inherited sockets.</summary>
+internal sealed class IngressServerProcess : IDisposable
+{
+    /// <summary>The line that it writes when it answers.</summary>
+    public const string Ready = "ready";
+
+    /// <summary>How long it may take to start. A debug build compiles itself meanwhile.</summary>
+    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(20);
+
+    /// <summary>How long open connections may go on after its successor has taken over.</summary>
+    public static readonly TimeSpan Drain = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(2);
+
+    private readonly Process _process;
+    private readonly IngressRuntimeFolder _folder;
+    private readonly TimeProvider _time;
+    private readonly long _startedAt;
+
+    private IngressServerProcess(Process process, IngressRuntimeFolder folder, TimeProvider time)
+    {
+        (_process, _folder, _time) = (process, folder, time);
+        _startedAt = time.GetTimestamp();
+        Id = process.Id;
+    }
+
+    public int Id { get; }
+
+    public bool HasExited => _process.HasExited;
+
+    public int ExitCode => _process.ExitCode;
+
+    public TimeSpan Age => _time.GetElapsedTime(_startedAt);
+
+    public static IngressServerProcess Start(IngressRuntimeFolder folder, string owner, IReadOnlyList<Listener> listeners, Action exited, TimeProvider time)
+    {
+        var open = listeners.Where(l => l.Socket is not null).ToList();
+        var process = new Process
+        {
+            // Its standard input ends with this process, so that it never stays alone.
+            StartInfo = new ProcessStartInfo(folder.Program, ["ingress", "serve", "--folder", folder.Path, "--owner", owner, .. open.SelectMany(l => new[] { l.Option, $"{l.Socket!.Handle}" })])
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            },
+            EnableRaisingEvents = true,
+        };
+        process.Exited += (_, _) => exited();
+        foreach (var listener in open)
+            NativeMethods.SetInherited(listener.Socket!.Handle, true);
+        process.Start();
+        foreach (var listener in open)
+            NativeMethods.SetInherited(listener.Socket!.Handle, false);
+        return new IngressServerProcess(process, folder, time);
+    }
+
+    public async Task<bool> IsReadyAsync(CancellationToken ct)
+    {
+        using var patience = new CancellationTokenSource(ReadyWithin, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        try
+        {
+            return await _process.StandardOutput.ReadLineAsync(either.Token) == Ready;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Tells it to take no further connections and to end with the last open one.</summary>
+    public void Finish() => _process.StandardInput.Close();
+
+    public void Kill() => _process.Kill();
+
+    /// <summary>Whether it has ended. Then nothing of it is left.</summary>
+    public bool IsGone()
+    {
+        if (!_process.HasExited)
+            return false;
+        Dispose();
+        return true;
+    }
+
+    /// <summary>The node has no ingress any more: open connections are not waited for.</summary>
+    public async Task GoneAsync()
+    {
+        using var patience = new CancellationTokenSource(EndsWithin, _time);
+        await _process.WaitForExitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_process.HasExited)
+            _process.Kill();
+    }
+
+    public void Dispose()
+    {
+        _process.Dispose();
+        File.Delete(_folder.SocketOf(Id));
+    }
+}

@@ -1,0 +1,44 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Gantry.Ingress.Hosting;
+
+/// <summary>An address on which the ingress listens. The socket stays open while the processes that answer on it change.</summary>
+/// <param name="Option">How a process is told of it.</param>
+internal sealed record Listener(IPEndPoint Address, string Option)
+{
+    public Socket? Socket { get; private set; }
+
+    /// <returns>False if it was closed already.</returns>
+    public bool TryClose()
+    {
+        if (Socket is not { } open)
+            return false;
+        open.Dispose();
+        Socket = null;
+        return true;
+    }
+
+    /// <returns>False while somebody else listens there.</returns>
+    public bool TryListen(int backlog)
+    {
+        // A machine without IPv6 listens on all addresses that it has.
+        var isEvery = Address.Address.Equals(IPAddress.IPv6Any);
+        var address = isEvery && !Socket.OSSupportsIPv6 ? new IPEndPoint(IPAddress.Any, Address.Port) : Address;
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            if (address.AddressFamily == AddressFamily.InterNetworkV6)
+                socket.DualMode = isEvery;
+            socket.Bind(address);
+            socket.Listen(backlog);
+            Socket = socket;
+            return true;
+        }
+        catch (SocketException)
+        {
+            socket.Dispose();
+            return false;
+        }
+    }
+}

@@ -1,0 +1,12 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Ingress.Routing;
+
+/// <summary>The client's address, in the form in which people write it.</summary>
+internal static class ClientAddress
+{
+    /// <returns>Null if it is unknown.</returns>
+    public static IPAddress? Of(HttpContext http) =>
+        http.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : http.Connection.RemoteIpAddress;
+}

@@ -1,0 +1,65 @@
+using System.Net;
+using Gantry.Model.Ingress;
+
+namespace Gantry.Ingress.Routing;
+
+/// <summary>Asks one task again and again whether it can answer a route, until it is disposed.</summary>
+internal sealed class DestinationHealthCheck : IDisposable
+{
+    private readonly PeriodicTimer _timer;
+
+    // The task is ready, or it would not be here: waiting for a first answer would leave an update without any task.
+    private volatile bool _isHealthy = true;
+
+    public DestinationHealthCheck(Destination destination, HealthCheckRequest request, TimeProvider time)
+    {
+        Destination = destination;
+        _timer = new PeriodicTimer(request.Check.Interval, time);
+        _ = RunAsync(request, time);
+    }
+
+    public Destination Destination { get; }
+
+    public bool IsHealthy => _isHealthy;
+
+    public void Dispose() => _timer.Dispose();
+
+    private async Task RunAsync(HealthCheckRequest request, TimeProvider time)
+    {
+        do
+        {
+            using var late = new CancellationTokenSource(request.Check.Interval, time);
+            _isHealthy = await PassesAsync(request, late.Token);
+        }
+        while (await _timer.WaitForNextTickAsync(CancellationToken.None));
+    }
+
+    private async Task<bool> PassesAsync(HealthCheckRequest request, CancellationToken ct)
+    {
+        if (!Destination.TryBegin())
+            return false;
+        try
+        {
+            using var message = new HttpRequestMessage(HttpMethod.Get, Destination.Prefix + request.Check.Path[1..])
+            {
+                Headers = { Host = request.Host },
+                Version = request.IsH2c ? HttpVersion.Version20 : HttpVersion.Version11,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
+            using var response = await Destination.Client.SendAsync(message, ct);
+            return response.StatusCode < HttpStatusCode.BadRequest;
+        }
+        catch (Exception)
+        {
+            // Loop boundary: however it failed, the task has not answered, and the next check must come.
+            return false;
+        }
+        finally
+        {
+            Destination.End();
+        }
+    }
+}
+
+/// <param name="Host">A host of the route, since programs refuse names that they do not know. Null: the task's address.</param>
+internal sealed record HealthCheckRequest(IngressHealthCheck Check, string? Host, bool IsH2c);

@@ -1,0 +1,77 @@
+using Gantry.Model.Ingress;
+
+namespace Gantry.Ingress.Routing;
+
+/// <summary>
+/// Turns each new configuration into a table, and keeps what lives longer than one: connections to tasks, their health, and how many requests
+/// a client has left. For one caller at a time.
+/// </summary>
+/// <param name="drain">How long requests to a destination that left the configuration may go on.</param>
+internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time) : IDisposable
+{
+    private Dictionary<(string Address, int Port), Destination> _destinations = [];
+    private Dictionary<string, RouteAccessCheck> _gates = [];
+    private Dictionary<(Destination, HealthCheckRequest), DestinationHealthCheck> _checks = [];
+
+    public IngressRouteTable Build(IngressConfig config)
+    {
+        var (destinations, gates, checks) = (_destinations, _gates, _checks);
+        (_destinations, _gates, _checks) = ([], [], []);
+        var passwords = config.Passwords.Where(p => p.Text is not null).ToDictionary(p => p.Secret, p => new HtpasswdFile(p.Text!), StringComparer.Ordinal);
+        var table = new IngressRouteTable([.. config.Services.SelectMany(RoutesOf)]);
+        foreach (var (_, gone) in destinations.Where(d => !_destinations.ContainsKey(d.Key)))
+            gone.Retire(drain);
+        foreach (var gone in gates.Where(g => !_gates.ContainsKey(g.Key)).Select(g => g.Value).Concat<IDisposable>(checks.Values.Except(_checks.Values)))
+            gone.Dispose();
+        return table;
+
+        IEnumerable<ServiceRoute> RoutesOf(IngressBackendService service) =>
+            from route in service.Routes
+            let tasks = service.Backends.Select(address => Of(address, service.PortOf(address, route))).ToList()
+            select new ServiceRoute(route, new Upstream(service.FullName, tasks) { Policy = route.Policy, IsPaused = service.IsPaused, Checks = ChecksOf(route, tasks, checks) }, GateOf(service, route))
+            {
+                AuthUpstream = FindAuthUpstream(config, service, route, Of),
+            };
+
+        Destination Of(string address, int port)
+        {
+            if (!_destinations.TryGetValue((address, port), out var destination))
+                _destinations[(address, port)] = destination = destinations.GetValueOrDefault((address, port)) ?? new Destination(address, port, time);
+            return destination;
+        }
+
+        RouteAccessCheck GateOf(IngressBackendService service, IngressRoute route)
+        {
+            var key = $"{service.FullName} {string.Join(' ', route.Claims)}";
+            var passwordFile = route.BasicAuth is { } secret ? passwords.GetValueOrDefault(secret) : null;
+            return _gates[key] = gates.GetValueOrDefault(key) is { } known && known.IsFor(route, passwordFile) ? known : new RouteAccessCheck(route, passwordFile);
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var check in _checks.Values)
+            check.Dispose();
+        foreach (var destination in _destinations.Values)
+            destination.Dispose();
+        foreach (var gate in _gates.Values)
+            gate.Dispose();
+    }
+
+    private static Upstream? FindAuthUpstream(
+        IngressConfig config, IngressBackendService service, IngressRoute route, Func<string, int, Destination> getDestination)
+    {
+        if (route.ForwardAuth is not { } policy || policy.GetServiceName() is not { } name)
+            return null;
+        var addresses = config.Services.Where(other => other.FullName == service.AuthServices?.GetValueOrDefault(name)).SelectMany(other => other.Backends);
+        return new Upstream(name, [.. addresses.Select(address => getDestination(address, new Uri(policy.Address).Port))]);
+    }
+
+    private List<DestinationHealthCheck>? ChecksOf(IngressRoute route, List<Destination> tasks, Dictionary<(Destination, HealthCheckRequest), DestinationHealthCheck> before)
+    {
+        if (route.Health is null)
+            return null;
+        var request = new HealthCheckRequest(route.Health, route.Hosts.FirstOrDefault(h => !IngressHostNameNormalizer.IsWildcard(h)), route.IsH2c);
+        return [.. tasks.Select(task => _checks[(task, request)] = _checks.GetValueOrDefault((task, request)) ?? before.GetValueOrDefault((task, request)) ?? new DestinationHealthCheck(task, request, time))];
+    }
+}

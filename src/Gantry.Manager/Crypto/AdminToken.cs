@@ -1,0 +1,43 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Gantry.Manager.Crypto;
+
+/// <summary>The first administrator's token: random, stored only as a hash.</summary>
+internal sealed class AdminToken
+{
+    private const string HashFile = "admin-token.sha256";
+    private const int TokenBytes = 32;
+    private const string Prefix = "gantry_";
+
+    private readonly EncryptionKeyStore _keys;
+    private readonly byte[] _hash;
+
+    private AdminToken(EncryptionKeyStore keys, byte[] hash, string? justMade)
+    {
+        _keys = keys;
+        _hash = hash;
+        JustMade = justMade;
+    }
+
+    /// <summary>The token itself, until <see cref="Keep"/> is called: written only to the caller's context file.</summary>
+    public string? JustMade { get; }
+
+    /// <summary>Loads the stored token, or creates a new one.</summary>
+    public static AdminToken Open(EncryptionKeyStore keys)
+    {
+        if (keys.Read(HashFile) is { } known)
+            return new AdminToken(keys, Convert.FromHexString(known.Trim()), null);
+
+        var token = Prefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes));
+        return new AdminToken(keys, HashOf(token), token);
+    }
+
+    /// <summary>Stores the token's hash. Call it once the user has the token: after a crash before that, a new one is created.</summary>
+    public void Keep() => _keys.Write(HashFile, Convert.ToHexStringLower(_hash));
+
+    /// <summary>Compares in constant time.</summary>
+    public bool Matches(string? token) => CryptographicOperations.FixedTimeEquals(HashOf(token ?? ""), _hash);
+
+    private static byte[] HashOf(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
+}

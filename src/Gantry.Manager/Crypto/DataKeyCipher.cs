@@ -1,0 +1,130 @@
+using System.Security.Cryptography;
+
+namespace Gantry.Manager.Crypto;
+
+/// <summary>
+/// Encrypts what must not be readable in the store or in a backup: AES-256-GCM with the data key. While the data key is
+/// being replaced, it also opens what the previous ones encrypted.
+/// </summary>
+internal sealed class DataKeyCipher
+{
+    public const int KeyLength = 32;
+
+    private const byte Version = 1;
+    private const int NonceLength = 12;
+    private const int TagLength = 16;
+    private const int HeaderLength = 1 + NonceLength + TagLength;
+
+    private volatile KeyRing? _ring;
+
+    /// <param name="dataKeys">32 bytes each. The first one encrypts.</param>
+    /// <param name="save">Makes a changed list of keys durable.</param>
+    public DataKeyCipher(IReadOnlyList<byte[]> dataKeys, Action<IReadOnlyList<byte[]>> save) => _ring = new KeyRing(dataKeys, save);
+
+    /// <summary>With a key that is never replaced.</summary>
+    public DataKeyCipher(byte[] key)
+        : this([key], static _ => throw new InvalidOperationException("This encryption key cannot be rotated."))
+    {
+    }
+
+    private DataKeyCipher()
+    {
+    }
+
+    /// <summary>The keys are encrypted with a passphrase that nobody has given yet: all else throws <see cref="SecretsLockedException"/>.</summary>
+    public bool IsLocked => _ring is null;
+
+    /// <summary>Whether a replacement of the data key is not complete.</summary>
+    public bool HasOldKeys => Ring.Keys.Count > 1;
+
+    private KeyRing Ring => _ring ?? throw new SecretsLockedException();
+
+    private IReadOnlyList<byte[]> Keys => Ring.Keys;
+
+    public static DataKeyCipher Locked() => new();
+
+    /// <summary>Unlocks it with the keys of another one.</summary>
+    public void Unlock(DataKeyCipher opened) => _ring = opened.Ring;
+
+    /// <summary>Keeps the keys in another place from now on.</summary>
+    public void MoveTo(Action<IReadOnlyList<byte[]>> save)
+    {
+        save(Keys);
+        _ring = new KeyRing(Keys, save);
+    }
+
+    public byte[] Seal(ReadOnlySpan<byte> plain)
+    {
+        var box = new byte[HeaderLength + plain.Length];
+        box[0] = Version;
+        var nonce = box.AsSpan(1, NonceLength);
+        RandomNumberGenerator.Fill(nonce);
+        using var cipher = new AesGcm(Keys[0], TagLength);
+        cipher.Encrypt(nonce, plain, box.AsSpan(HeaderLength), box.AsSpan(1 + NonceLength, TagLength), box.AsSpan(0, 1));
+        return box;
+    }
+
+    /// <summary>Equal for equal values, and useless for guessing them without the key. Changes with the data key.</summary>
+    public string Fingerprint(ReadOnlySpan<byte> plain) => Convert.ToHexStringLower(HMACSHA256.HashData(Keys[0], plain));
+
+    /// <exception cref="CryptographicException">Encrypted with another key, or modified since.</exception>
+    public byte[] Open(ReadOnlySpan<byte> box)
+    {
+        if (box.Length < HeaderLength || box[0] != Version)
+            throw new CryptographicException("The data was not encrypted by Gantry: its first byte is not a known version.");
+        foreach (var key in Keys)
+        {
+            if (TryOpen(box, key) is { } plain)
+                return plain;
+        }
+
+        throw new AuthenticationTagMismatchException("The data was encrypted with another key, or has been modified.");
+    }
+
+    public bool CanOpen(ReadOnlySpan<byte> box) => IsOpenedBy(box, Keys);
+
+    /// <summary>Whether the newest key encrypted it.</summary>
+    public bool IsCurrent(ReadOnlySpan<byte> box) => IsOpenedBy(box, [Keys[0]]);
+
+    /// <summary>Encrypts with a new key from now on. The previous ones still open what they encrypted.</summary>
+    public void AddKey()
+    {
+        // Durable before anything is encrypted with it.
+        var ring = Ring with { Keys = [RandomNumberGenerator.GetBytes(KeyLength), .. Keys] };
+        ring.Save(ring.Keys);
+        _ring = ring;
+    }
+
+    /// <summary>Forgets the previous keys on disk. In memory they stay: a reader may hold an older snapshot of the store.</summary>
+    public void DropOldKeys() => Ring.Save([Keys[0]]);
+
+    private static bool IsOpenedBy(ReadOnlySpan<byte> box, IReadOnlyList<byte[]> keys)
+    {
+        if (box.Length < HeaderLength || box[0] != Version)
+            return false;
+        foreach (var key in keys)
+        {
+            if (TryOpen(box, key) is not null)
+                return true;
+        }
+
+        return false;
+    }
+
+    private static byte[]? TryOpen(ReadOnlySpan<byte> box, byte[] key)
+    {
+        var plain = new byte[box.Length - HeaderLength];
+        using var cipher = new AesGcm(key, TagLength);
+        try
+        {
+            cipher.Decrypt(box.Slice(1, NonceLength), box[HeaderLength..], box.Slice(1 + NonceLength, TagLength), plain, box[..1]);
+            return plain;
+        }
+        catch (AuthenticationTagMismatchException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record KeyRing(IReadOnlyList<byte[]> Keys, Action<IReadOnlyList<byte[]>> Save);
+}

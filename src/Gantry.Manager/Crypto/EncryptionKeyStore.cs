@@ -1,0 +1,112 @@
+using System.Security.Cryptography;
+using Gantry.Model.Files;
+
+namespace Gantry.Manager.Crypto;
+
+/// <summary>
+/// The folder of keys beside the store. The data key encrypts secrets and is itself encrypted with the master key, so
+/// that the master key can be changed without re-encrypting the secrets.
+/// </summary>
+internal sealed class EncryptionKeyStore
+{
+    private const string MasterFile = "master.key";
+
+    /// <summary>The data keys one after the other, newest first. More than one only while the data key is being replaced.</summary>
+    private const string DataFile = "data.key";
+
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
+    /// <summary>Replaces the two files above: the salt, then the data keys, encrypted with a key from a passphrase.</summary>
+    private const string ProtectedFile = "protected.key";
+
+    private EncryptionKeyStore(string path) => Path = path;
+
+    public string Path { get; }
+
+    /// <summary>Whether the data key is encrypted with a passphrase.</summary>
+    public bool HasPassphrase => File.Exists(PathOf(ProtectedFile));
+
+    public static EncryptionKeyStore In(string dataDirectory)
+    {
+        var path = System.IO.Path.Combine(dataDirectory, "keys");
+        Directory.CreateDirectory(path, OwnerOnly);
+        return new EncryptionKeyStore(path);
+    }
+
+    /// <returns>Null when there is no data key yet.</returns>
+    /// <exception cref="CryptographicException">The master key is missing or does not match the data key. Nothing was changed.</exception>
+    public DataKeyCipher? FindBox()
+    {
+        if (!File.Exists(PathOf(DataFile)))
+            return null;
+        if (!File.Exists(PathOf(MasterFile)))
+            throw new CryptographicException($"The master key {PathOf(MasterFile)} is missing. Restore it from a backup of this data directory.");
+        var master = new DataKeyCipher(File.ReadAllBytes(PathOf(MasterFile)));
+        var wrapped = File.ReadAllBytes(PathOf(DataFile));
+        return master.CanOpen(wrapped)
+            ? BoxOf([.. master.Open(wrapped).Chunk(DataKeyCipher.KeyLength)], master)
+            : throw new CryptographicException($"The master key {PathOf(MasterFile)} does not match the data key next to it. Restore both from the same backup of this data directory.");
+    }
+
+    /// <returns>Null when the passphrase is wrong.</returns>
+    /// <exception cref="InvalidOperationException">The keys have no passphrase.</exception>
+    public DataKeyCipher? FindBox(string passphrase)
+    {
+        if (!HasPassphrase)
+            throw new InvalidOperationException("The secrets are not protected by a passphrase.");
+        var file = File.ReadAllBytes(PathOf(ProtectedFile));
+        var master = new PassphraseDerivedKey(file.AsSpan(0, PassphraseDerivedKey.SaltLength).ToArray(), passphrase);
+        var wrapped = file.AsSpan(PassphraseDerivedKey.SaltLength);
+        if (!master.Box.CanOpen(wrapped))
+            return null;
+
+        // Left by a crash while the passphrase was set or removed.
+        Delete(DataFile);
+        Delete(MasterFile);
+        return new DataKeyCipher([.. master.Box.Open(wrapped).Chunk(DataKeyCipher.KeyLength)], keys => Write(ProtectedFile, master.Wrap(keys)));
+    }
+
+    /// <summary>Encrypts the keys with a passphrase, which every start needs from then on.</summary>
+    public void SetPassphrase(DataKeyCipher box, string passphrase)
+    {
+        var master = new PassphraseDerivedKey(RandomNumberGenerator.GetBytes(PassphraseDerivedKey.SaltLength), passphrase);
+        box.MoveTo(keys => Write(ProtectedFile, master.Wrap(keys)));
+        Delete(DataFile);
+        Delete(MasterFile);
+    }
+
+    /// <summary>Keeps the keys beside their master key again.</summary>
+    public void RemovePassphrase(DataKeyCipher box)
+    {
+        var master = RandomNumberGenerator.GetBytes(DataKeyCipher.KeyLength);
+        Write(MasterFile, master);
+        box.MoveTo(SaveBeside(new DataKeyCipher(master)));
+        Delete(ProtectedFile);
+    }
+
+    /// <summary>Creates the keys of a new data folder.</summary>
+    public DataKeyCipher MakeBox()
+    {
+        if (!File.Exists(PathOf(MasterFile)))
+            Write(MasterFile, RandomNumberGenerator.GetBytes(DataKeyCipher.KeyLength));
+        var box = BoxOf([], new DataKeyCipher(File.ReadAllBytes(PathOf(MasterFile))));
+        box.AddKey();
+        return box;
+    }
+
+    /// <returns>Null when the file does not exist.</returns>
+    public string? Read(string name) => File.Exists(PathOf(name)) ? File.ReadAllText(PathOf(name)) : null;
+
+    public void Write(string name, string text) => Write(name, System.Text.Encoding.UTF8.GetBytes(text));
+
+    /// <summary>Does nothing when the file does not exist.</summary>
+    public void Delete(string name) => File.Delete(PathOf(name));
+
+    private DataKeyCipher BoxOf(IReadOnlyList<byte[]> dataKeys, DataKeyCipher master) => new(dataKeys, SaveBeside(master));
+
+    private Action<IReadOnlyList<byte[]>> SaveBeside(DataKeyCipher master) => keys => Write(DataFile, master.Seal(keys.SelectMany(k => k).ToArray()));
+
+    private void Write(string name, byte[] bytes) => DurableFile.Write(PathOf(name), bytes);
+
+    private string PathOf(string name) => System.IO.Path.Combine(Path, name);
+}

@@ -1,0 +1,80 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Gantry.Manager.Crypto;
+
+/// <summary>
+/// Allows ten failed logins per minute from an address, or from an IPv6 network of 64 bits, all of which one machine may have. While a
+/// user has had ten from anywhere, each address gets one: many addresses gain little, and nobody can lock the user out.
+/// </summary>
+internal sealed class LoginRateLimiter(TimeProvider time)
+{
+    private const int MostFailures = 10;
+    private const int MostEntries = 10_000;
+    private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<IPAddress, Attempts> _ofAddresses = [];
+
+    // By a hash, because names come from anybody and may be long.
+    private readonly Dictionary<int, Attempts> _ofUsers = [];
+
+    /// <summary>Counts an attempt before it is checked: many at once are not more than one after the other.</summary>
+    /// <param name="client">Null: a local one.</param>
+    /// <returns>How long to wait instead; null if it may be tried now.</returns>
+    public TimeSpan? Begin(IPAddress? client, string user)
+    {
+        var (address, name, now) = (SourceOf(client), user.GetHashCode(StringComparison.Ordinal), time.GetUtcNow());
+        lock (_lock)
+        {
+            var (ofAddress, ofUser) = (Current(_ofAddresses, address, now), Current(_ofUsers, name, now));
+            if (ofAddress.Count >= (ofUser.Count >= MostFailures ? 1 : MostFailures))
+                return ofAddress.Until - now;
+            _ofAddresses[address] = ofAddress with { Count = ofAddress.Count + 1 };
+            _ofUsers[name] = ofUser with { Count = ofUser.Count + 1 };
+            return null;
+        }
+    }
+
+    /// <summary>The attempt was right, and counts no longer.</summary>
+    public void Succeed(IPAddress? client, string user)
+    {
+        lock (_lock)
+        {
+            Forgive(_ofAddresses, SourceOf(client));
+            Forgive(_ofUsers, user.GetHashCode(StringComparison.Ordinal));
+        }
+    }
+
+    private static Attempts Current<TKey>(Dictionary<TKey, Attempts> attempts, TKey key, DateTimeOffset now)
+        where TKey : notnull
+    {
+        if (attempts.Count >= MostEntries)
+        {
+            foreach (var old in attempts.Where(a => a.Value.Until <= now).Select(a => a.Key).ToList())
+                attempts.Remove(old);
+        }
+
+        return attempts.GetValueOrDefault(key) is { } known && known.Until > now ? known : new Attempts(0, now + Window);
+    }
+
+    private static void Forgive<TKey>(Dictionary<TKey, Attempts> attempts, TKey key)
+        where TKey : notnull
+    {
+        if (attempts.GetValueOrDefault(key) is { } known)
+            attempts[key] = known with { Count = known.Count - 1 };
+    }
+
+    private static IPAddress SourceOf(IPAddress? client)
+    {
+        if (client is null || client.IsIPv4MappedToIPv6)
+            return client?.MapToIPv4() ?? IPAddress.None;
+        if (client.AddressFamily != AddressFamily.InterNetworkV6)
+            return client;
+        var bytes = client.GetAddressBytes();
+        bytes.AsSpan(8).Clear();
+        return new IPAddress(bytes);
+    }
+
+    private sealed record Attempts(int Count, DateTimeOffset Until);
+}

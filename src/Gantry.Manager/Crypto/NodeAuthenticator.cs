@@ -1,0 +1,74 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography.X509Certificates;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Crypto;
+
+/// <summary>
+/// Identifies the node that a client certificate belongs to. Checked for every request: a removed node is refused at
+/// once.
+/// </summary>
+internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, StateStore store, TimeProvider time)
+{
+    private const string JoinAgain = "Join again with a new token (gantry node token create). If you keep the data directory, the machine joins as the same node.";
+
+    // Verifying a signature takes longer than answering a heartbeat. A connection uses the same certificate object as
+    // long as it lives.
+    private readonly ConditionalWeakTable<X509Certificate2, VerifiedCertificate> _checked = [];
+
+    public NodeAuthenticationResult Of(X509Certificate2 certificate)
+    {
+        var known = _checked.GetValue(certificate, Check);
+        if (known is not { Node: { } id, Issuer: { } issuer })
+            return new NodeAuthenticationResult.AuthenticationFailed($"This certificate was not issued by this cluster, or the CA was rotated since (gantry ca rotate). {JoinAgain}");
+
+        var now = time.GetUtcNow();
+        if (now < known.From || now >= known.Until)
+        {
+            return new NodeAuthenticationResult.AuthenticationFailed(
+                $"The certificate of node {id} is valid from {known.From:u} to {known.Until:u}, but the time on this manager is {now:u}: check the clocks of both machines. If it has really expired, join again with a new token (gantry node token create).");
+        }
+
+        // Checked each time: a connection may outlive the CA of its certificate.
+        if (!authority.Keys.Fingerprints.Contains(issuer))
+            return new NodeAuthenticationResult.AuthenticationFailed($"The certificate of node {id} was issued by a CA that has been replaced (gantry ca rotate). {JoinAgain}");
+
+        if (store.Current.Find(id) is not { } node)
+            return new NodeAuthenticationResult.AuthenticationFailed($"Node {id} was removed from the cluster. To add the machine again, join with a new token (gantry node token create).");
+        return node.KeyHash == known.KeyHash
+            ? new NodeAuthenticationResult.AuthenticatedNode(id, issuer)
+            : new NodeAuthenticationResult.AuthenticationFailed($"This certificate does not match the current key of node {node.Name}.");
+    }
+
+    /// <summary>The identifier of a key: SHA-256 of the public key, hexadecimal.</summary>
+    public static string KeyHashOf(PublicKey key) => StableHash.Sha256Hex(key.ExportSubjectPublicKeyInfo());
+
+    private VerifiedCertificate Check(X509Certificate2 certificate)
+    {
+        var issuer = authority.Keys.IssuerOfNode(certificate);
+        var name = certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
+        return new VerifiedCertificate(
+            issuer is not null && RandomId.TryParse(name, out var id) ? new NodeId(id) : null,
+            issuer,
+            KeyHashOf(certificate.PublicKey),
+            new DateTimeOffset(certificate.NotBefore.ToUniversalTime(), TimeSpan.Zero),
+            new DateTimeOffset(certificate.NotAfter.ToUniversalTime(), TimeSpan.Zero));
+    }
+
+    private sealed record VerifiedCertificate(NodeId? Node, string? Issuer, string KeyHash, DateTimeOffset From, DateTimeOffset Until);
+}
+
+/// <summary>The result of checking a client certificate. A closed set: the constructor is private.</summary>
+internal abstract record NodeAuthenticationResult
+{
+    private NodeAuthenticationResult()
+    {
+    }
+
+    /// <param name="Authority">Fingerprint of the CA that issued the certificate.</param>
+    public sealed record AuthenticatedNode(NodeId Node, string Authority) : NodeAuthenticationResult;
+
+    /// <param name="Reason">For the machine's operator.</param>
+    public sealed record AuthenticationFailed(string Reason) : NodeAuthenticationResult;
+}

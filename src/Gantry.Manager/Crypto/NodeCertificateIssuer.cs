@@ -1,0 +1,34 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Crypto;
+
+/// <summary>Validates certificate signing requests of machines and issues their certificates.</summary>
+/// <param name="life">How long a certificate is valid.</param>
+internal sealed class NodeCertificateIssuer(ClusterCertificateAuthority authority, Func<TimeSpan> life, TimeProvider time)
+{
+    /// <returns>Null when it is not a signing request, or was not signed with its own key.</returns>
+    public static string? KeyHashOf(string pem) => TryRead(pem) is { } key ? NodeAuthenticator.KeyHashOf(key) : null;
+
+    /// <returns>The certificate, PEM.</returns>
+    public string Issue(string pem, NodeId node)
+    {
+        var key = TryRead(pem) ?? throw new InvalidOperationException("The certificate signing request is invalid.");
+        using var certificate = authority.IssueNode(key, node, life(), time.GetUtcNow());
+        return certificate.ExportCertificatePem();
+    }
+
+    private static PublicKey? TryRead(string pem)
+    {
+        try
+        {
+            var request = CertificateRequest.LoadSigningRequestPem(pem, HashAlgorithmName.SHA256);
+            return request.PublicKey.GetECDsaPublicKey() is { KeySize: 256 } ? request.PublicKey : null;
+        }
+        catch (Exception unreadable) when (unreadable is CryptographicException or ArgumentException)
+        {
+            return null;
+        }
+    }
+}

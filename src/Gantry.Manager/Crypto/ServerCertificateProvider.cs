@@ -1,0 +1,66 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+
+namespace Gantry.Manager.Crypto;
+
+/// <summary>
+/// The certificate that this server presents: a new one at every start, and without a restart after two thirds of its
+/// lifetime or when the CA changes. The next connection triggers the renewal, so there is no timer that could be
+/// missed.
+/// </summary>
+internal sealed class ServerCertificateProvider(
+    ClusterCertificateAuthority authority, IReadOnlyList<string> names, IReadOnlyList<IPAddress> addresses, TimeProvider time)
+{
+    private readonly Lock _lock = new();
+    private IssuedServerCertificate? _shown;
+
+    /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
+    public TlsHandshakeCallbackOptions Handshakes => new()
+    {
+        OnConnection = _ => new ValueTask<SslServerAuthenticationOptions>(new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = Current(),
+            ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+
+            // Set explicitly, or the machine's OpenSSL settings would decide.
+            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+
+            // Requested here, but checked with each request: a node with an invalid certificate gets a response that
+            // says why, which a failed handshake cannot. Users connect without one.
+            ClientCertificateRequired = true,
+            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+#pragma warning disable CA5359 // This end is the server; NodeAuthenticator checks.
+            RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+#pragma warning restore CA5359
+        }),
+    };
+
+    /// <summary>The current certificate; never one that is about to expire. Thread-safe.</summary>
+    public SslStreamCertificateContext Current()
+    {
+        var now = time.GetUtcNow();
+        lock (_lock)
+        {
+            // If the clock was set back, the current time may be before the start of validity.
+            if (_shown is null || !ReferenceEquals(_shown.Keys, authority.Keys) || now >= _shown.RenewAt || now < _shown.IssuedAt - ClusterCertificateAuthority.Backdated)
+                _shown = Issue(now);
+            return _shown.Context;
+        }
+    }
+
+    // The previous certificate is not disposed: new connections may still be using it.
+    private IssuedServerCertificate Issue(DateTimeOffset now)
+    {
+        var keys = authority.Keys;
+        var certificate = keys.IssueServer(names, addresses, now);
+
+        // Clients that only trust the previous CA need the cross-signed certificate to verify the chain.
+        X509Certificate2Collection way = keys.CrossSigned is { } crossSigned ? [crossSigned] : [];
+        return new IssuedServerCertificate(keys, SslStreamCertificateContext.Create(certificate, way, offline: true), now, now + (ClusterCertificateAuthority.ServerLifetime * 2 / 3));
+    }
+
+    private sealed record IssuedServerCertificate(ClusterCaKeys Keys, SslStreamCertificateContext Context, DateTimeOffset IssuedAt, DateTimeOffset RenewAt);
+}

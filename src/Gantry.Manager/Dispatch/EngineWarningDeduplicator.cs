@@ -1,0 +1,22 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Dispatch;
+
+/// <summary>
+/// Finds engine warnings that are reported for the first time. Each is reported once per node and service revision, so
+/// that 60 replicas with the same limit do not cause 60 events. Covers one batch of reports.
+/// </summary>
+/// <param name="before">The state before the batch.</param>
+internal sealed class EngineWarningDeduplicator(Snapshot before)
+{
+    private readonly HashSet<(ServiceId Service, int Revision, NodeId Node, string Words)> _told = [];
+
+    public IEnumerable<string> Of(ServiceTask task) => task.NodeId is { } node
+        ? task.Observed.EngineWarnings.Where(words => _told.Add((task.ServiceId, task.Revision, node, words)) && !IsKnown(task, node, words))
+        : [];
+
+    private bool IsKnown(ServiceTask task, NodeId node, string words) => before.TasksOn(node).Any(other =>
+        other.ServiceId == task.ServiceId && other.Revision == task.Revision && other.Observed.EngineWarnings.Contains(words));
+}

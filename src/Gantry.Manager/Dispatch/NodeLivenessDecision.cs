@@ -1,0 +1,58 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Settings;
+
+namespace Gantry.Manager.Dispatch;
+
+/// <summary>
+/// The node state changes that follow from received and missed heartbeats. Pure. When more than half of three or more
+/// nodes fall silent within one window, the manager itself has probably lost its network: no node is marked as down
+/// until one responds, or a user declares it lost.
+/// </summary>
+/// <param name="NextLook">Time until the next state change if no heartbeat arrives; null if there would be none.</param>
+internal sealed record NodeLivenessDecision(IReadOnlyList<NodeStateChange> Turns, bool IsMassSilence, TimeSpan? NextLook)
+{
+    private const int FewestForMass = 3;
+
+    /// <param name="silence">Returns how long a node was silent; null when no heartbeat was received since the manager started.</param>
+    public static NodeLivenessDecision For(IEnumerable<Node> nodes, Func<NodeId, TimeSpan?> silence, TimeSpan sinceStart, HeartbeatSettings liveness)
+    {
+        var heard = nodes.Where(n => n.State is not (NodeState.Unknown or NodeState.Incompatible or NodeState.Unrecognized))
+            .Select(n => new HeartbeatAge(n, silence(n.Id) ?? AfterGrace(sinceStart, liveness), silence(n.Id) is not null)).ToList();
+        var live = heard.Where(h => h.Node.State != NodeState.Down).ToList();
+
+        // One heartbeat earlier than suspicion, so that the first of many silent nodes is not treated as the only one.
+        var quiet = live.Count(h => h.Silence >= liveness.SuspectAfter - liveness.HeartbeatEvery);
+        var isMass = live.Count >= FewestForMass && quiet * 2 > live.Count;
+        var turns = heard.Select(h => TurnOf(h, isMass, liveness)).OfType<NodeStateChange>().ToList();
+        var waits = live.SelectMany(h => (TimeSpan[])[liveness.SuspectAfter - h.Silence, liveness.DownAfter - h.Silence]).Where(w => w > TimeSpan.Zero);
+        return new NodeLivenessDecision(turns, isMass, waits.Select(w => (TimeSpan?)w).DefaultIfEmpty().Min());
+    }
+
+    private static NodeStateChange? TurnOf(HeartbeatAge heard, bool isMass, HeartbeatSettings liveness)
+    {
+        var (node, silence, wasHeard) = heard;
+        var speaking = node.EngineProblem is null ? NodeState.Ready : NodeState.EngineDown;
+        if (silence < liveness.SuspectAfter)
+        {
+            var isMissed = node.State is NodeState.Suspected || node.Problem == NodeStateChangeWriter.HeldBack || (node.State is NodeState.Down && wasHeard);
+            return isMissed ? new NodeStateChange(node.Id, speaking) : null;
+        }
+
+        if (node.State == NodeState.Down)
+            return null;
+        if (isMass)
+            return node.Problem == NodeStateChangeWriter.HeldBack ? null : new NodeStateChange(node.Id, speaking, IsHeldBack: true);
+        if (silence >= liveness.DownAfter)
+            return new NodeStateChange(node.Id, NodeState.Down);
+        return node.State == NodeState.Suspected ? null : new NodeStateChange(node.Id, NodeState.Suspected);
+    }
+
+    private static TimeSpan AfterGrace(TimeSpan sinceStart, HeartbeatSettings liveness)
+    {
+        var beyond = sinceStart - (liveness.RestartGrace - liveness.SuspectAfter);
+        return beyond > TimeSpan.Zero ? beyond : TimeSpan.Zero;
+    }
+
+    private sealed record HeartbeatAge(Node Node, TimeSpan Silence, bool WasHeard);
+}

@@ -1,0 +1,73 @@
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Manager.Dispatch;
+
+/// <summary>Writes node state changes to the store, with their events.</summary>
+internal static class NodeStateChangeWriter
+{
+    public const string HeldBack = NodeLossTracker.HeldBack;
+
+    /// <param name="wasMassSilence">The value of the previous decision.</param>
+    public static void Apply(Transaction tx, NodeLivenessDecision plan, bool wasMassSilence, DateTimeOffset now)
+    {
+        foreach (var settled in Settled(tx.State, now).ToList())
+            tx.Put(settled with { SettledAt = null, Problem = settled.EngineProblem });
+        foreach (var turn in plan.Turns)
+        {
+            if (tx.State.Find(turn.Node) is { } node)
+                Turn(tx, node, turn, now);
+        }
+
+        if (plan.IsMassSilence == wasMassSilence)
+            return;
+        tx.AddEvent(plan.IsMassSilence
+            ? new ClusterEvent(now, EventType.ClusterMassSilence, "More than half of the nodes became unreachable at once. This manager has probably lost its network connection, so it does not replace any tasks until a node responds. If a node is really gone, run 'gantry node declare-lost NODE'.")
+            : new ClusterEvent(now, EventType.ClusterSilenceOver, "Task replacement has resumed, after a pause because too many nodes were unreachable. Nodes that are still unreachable are now marked as down."));
+    }
+
+    /// <summary>Flapping nodes that have now been stable for long enough.</summary>
+    public static IEnumerable<Node> Settled(Snapshot state, DateTimeOffset now) => state.Nodes.Where(n => NodeLossTracker.HasSettled(n, now));
+
+    private static void Turn(Transaction tx, Node node, NodeStateChange turn, DateTimeOffset now)
+    {
+        var next = node with { State = turn.To, StateSince = now, Problem = node.EngineProblem };
+        switch (turn)
+        {
+            case { IsHeldBack: true }:
+                tx.Put(next with { Problem = HeldBack });
+                break;
+            case { To: NodeState.Suspected, IsWorkerStopped: true }:
+                tx.Put(next with { Problem = "its worker was stopped; its containers keep running" });
+                tx.AddEvent(Event(EventType.NodeWorkerStopped, $"The worker of node {node.Name} was stopped. Its containers keep running; other replicas take their new traffic until it is back."));
+                break;
+            case { To: NodeState.Suspected }:
+                tx.Put(next with { Problem = "heartbeat missed: other replicas take the new traffic of its tasks" });
+                tx.AddEvent(Event(EventType.NodeSuspected, $"Node {node.Name} missed its heartbeats: other replicas take the new traffic of its tasks until it is reachable again."));
+                break;
+            case { To: NodeState.Down }:
+                tx.Put(NodeLossTracker.Down(next, now));
+                tx.AddEvent(Event(EventType.NodeDown, $"Node {node.Name} is unreachable and marked as down: its tasks are replaced on other nodes."));
+                break;
+            case { To: var to } when node.State == to:
+                tx.Put(next);
+                break;
+            default:
+                tx.Put(node.State == NodeState.Down ? NodeLossTracker.Returned(next, now) : next);
+                tx.AddEvent(Event(turn.To == NodeState.Ready ? EventType.NodeReady : EventType.NodeEngineDown, $"Node {node.Name} is reachable again."));
+                break;
+        }
+
+        ClusterEvent Event(string type, string text) => new(now, type, text) { NodeId = node.Id };
+    }
+}
+
+/// <summary>A node's new state.</summary>
+/// <param name="IsHeldBack">Most other nodes are silent too, so the node is not marked as suspected or down.</param>
+internal sealed record NodeStateChange(NodeId Node, NodeState To, bool IsHeldBack = false)
+{
+    /// <summary>The node is silent because its worker stopped in order.</summary>
+    public bool IsWorkerStopped { get; init; }
+}

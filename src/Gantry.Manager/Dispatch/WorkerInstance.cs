@@ -1,0 +1,33 @@
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Dispatch;
+
+/// <summary>
+/// The worker process that represents a node, and other processes that connected with the same key: their data folder
+/// is a copy.
+/// </summary>
+internal sealed class WorkerInstance(WorkerHello hello)
+{
+    /// <summary>
+    /// Maximum number of recorded copies: there may be dozens of machines cloned from one image, and each restart is
+    /// another process.
+    /// </summary>
+    private const int MostCopies = 16;
+
+    private readonly HashSet<string> _copies = [];
+
+    public string Address => hello.Address;
+
+    /// <summary>Of the worker link, at most.</summary>
+    public int Version => hello.MaxVersion;
+
+    /// <summary>Whether this is certainly another process, not the same one reconnecting.</summary>
+    public bool IsAnother(WorkerHello other) => other.Process != hello.Process && other.Process is not null && hello.Process is not null;
+
+    /// <returns>False when it is already recorded, or when so many are that another one adds no information.</returns>
+    public bool IsNewCopy(WorkerHello copy)
+    {
+        lock (_copies)
+            return _copies.Count < MostCopies && _copies.Add(copy.Process ?? "");
+    }
+}

@@ -1,0 +1,37 @@
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Cluster;
+
+/// <summary>The API routes for the cluster CA.</summary>
+internal sealed class CaRoutes(ControlApiDependencies api, RotateCaOperation rotateCa) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        routes.One(
+            "/v1/ca",
+            "Returns the cluster's CA and, during a rotation, the nodes that still use the old CA. To rotate the CA, send this response's ETag in If-Match.",
+            (_, state) => (CaItemMapper.Of(state, state.Settings, api.Authority), $"\"{state.ModifiedAt(StoredObjectKey.Settings)}\""),
+            ApiJsonContext.Default.CaItem);
+        routes.Answer(
+            HttpMethods.Post,
+            "/v1/ca/rotate",
+            new RouteMetadata(AccessLevel.Admin, "Replaces the cluster's CA with a new one. Both CAs are accepted until every node uses the new one, or until you end the rotation with another request that sets finish to true. If-Match takes the ETag of /v1/cluster.")
+            {
+                Request = typeof(CaRotateRequest),
+                Response = typeof(CaItem),
+            },
+            request => RotateAsync(request));
+    }
+
+    private async Task<ApiResponse> RotateAsync(MutatingApiRequest request)
+    {
+        var settings = ChangeResponseMapper.Done(await rotateCa.RunAsync(
+            request.Read<CaRotateRequest>(), request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted));
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(CaItemMapper.Of(api.Store.Current, settings, api.Authority), ApiJsonContext.Default.CaItem));
+    }
+}

@@ -1,0 +1,41 @@
+using Gantry.Manager.Orchestration.Allocate;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Model.Settings;
+
+namespace Gantry.Manager.Features.Cluster;
+
+/// <summary>Converts the cluster to its API representation. Pure.</summary>
+internal static class ClusterItemMapper
+{
+    /// <param name="settings">The settings of <paramref name="state"/>, or those that a dry run would produce.</param>
+    public static ClusterItem Of(Snapshot state, ClusterSettings settings)
+    {
+        var taken = state.Networks.SelectMany(n => n.Subnets.Values).ToList();
+        return new ClusterItem(
+            settings.ClusterId.ToString(),
+            settings.Scheduling,
+            settings.AddressPool,
+            new SubnetPool(settings.AddressPool).MostNodes,
+            [.. state.Nodes.OrderBy(n => n.Index).Select(node => AddressesOf(node, settings.AddressPool, taken))],
+            settings.CreatedAt)
+        {
+            Liveness = settings.Liveness,
+            Rebalance = settings.Rebalance,
+            Mesh = settings.Mesh,
+            NodeCertificateLife = settings.NodeCertificateLife,
+            ImageRateMbits = settings.ImageRateMbits,
+            RunAsNonRoot = settings.RunAsNonRoot,
+        };
+    }
+
+    private static NodeAddressPool AddressesOf(Node node, string addressPool, IReadOnlyList<string> taken)
+    {
+        var pool = new SubnetPool(addressPool, foreign: node.ForeignRanges);
+        if (node.Index >= pool.MostNodes)
+            return new NodeAddressPool(node.Name, null, 0, 0, 0);
+        var usage = pool.Usage(node.Index, taken);
+        return new NodeAddressPool(node.Name, usage.Range, usage.Used, usage.Blocked, usage.Total);
+    }
+}

@@ -1,0 +1,37 @@
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Cluster;
+
+/// <summary>The API routes for the cluster settings.</summary>
+internal sealed class ClusterRoutes(ControlApiDependencies api, UpdateClusterSettingsOperation updateCluster) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        routes.One(
+            "/v1/cluster",
+            "Returns the cluster settings and the usage of the address pool. The ETag changes with the settings.",
+            (_, state) => (ClusterItemMapper.Of(state, state.Settings), $"\"{state.ModifiedAt(StoredObjectKey.Settings)}\""),
+            ApiJsonContext.Default.ClusterItem);
+        routes.Answer(
+            HttpMethods.Post,
+            "/v1/cluster/update",
+            new RouteMetadata(AccessLevel.Admin, "Updates the scheduling strategy, address pool, heartbeat timeouts, rebalancing mode and lifetime of new node certificates.")
+            {
+                Request = typeof(ClusterUpdateRequest),
+                Response = typeof(ClusterItem),
+            },
+            request => UpdateAsync(request));
+    }
+
+    private async Task<ApiResponse> UpdateAsync(MutatingApiRequest request)
+    {
+        var settings = ChangeResponseMapper.Done(await updateCluster.RunAsync(
+            request.Read<ClusterUpdateRequest>(), request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted));
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(ClusterItemMapper.Of(api.Store.Current, settings), ApiJsonContext.Default.ClusterItem));
+    }
+}

@@ -1,0 +1,34 @@
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning.Rebalancing;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Cluster;
+
+/// <summary>The API routes for rebalancing.</summary>
+internal sealed class RebalanceRoutes(ControlApiDependencies api, RebalanceTasksOperation rebalance) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes) => routes.Answer(
+        HttpMethods.Post,
+        "/v1/rebalance",
+        new RouteMetadata(AccessLevel.Admin, "Distributes running tasks more evenly over the nodes by moving a few of them, and returns all moves in progress. If-Match takes the ETag of /v1/cluster.")
+        {
+            Request = typeof(RebalanceRequest),
+            Response = typeof(ListResponse<RebalanceMove>),
+        },
+        request => RebalanceAsync(request));
+
+    private async Task<ApiResponse> RebalanceAsync(MutatingApiRequest request)
+    {
+        var plan = ChangeResponseMapper.Done(await rebalance.RunAsync(
+            request.Read<RebalanceRequest>(), request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted));
+        List<RebalanceMove> moves = [.. plan.UnderWay.Select(m => ItemOf(m, isUnderWay: true)), .. plan.Moves.Select(m => ItemOf(m, isUnderWay: false))];
+        var list = new ListResponse<RebalanceMove>(moves, api.Store.Current.Revision.ToString());
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(list, ApiJsonContext.Default.ListResponseRebalanceMove));
+    }
+
+    private static RebalanceMove ItemOf(PlannedMove move, bool isUnderWay) =>
+        new(move.Task.Id, move.Task.Name, move.From.Name, move.To.Name, move.Why, isUnderWay);
+}

@@ -1,0 +1,32 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning.Rebalancing;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+
+namespace Gantry.Manager.Features.Cluster;
+
+/// <summary>
+/// Starts moving a few running tasks to better nodes. A repeated request while they move starts no more than the
+/// remaining budget allows.
+/// </summary>
+internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider time)
+{
+    private const int Most = 100;
+
+    /// <param name="dryRun">Only returns the moves that would be made.</param>
+    public ValueTask<ObjectChangeOutcome<RebalancePlan>> RunAsync(RebalanceRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
+
+    internal static ObjectChangeOutcome<RebalancePlan> Apply(Transaction tx, RebalanceRequest request, ClusterEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    {
+        if (condition.Refuse(tx.State) is { } stale)
+            return new ObjectChangeOutcome<RebalancePlan>.PreconditionFailed(stale);
+        if (request.Moves is < 1 or > Most || request.PerService is < 1 or > Most)
+            return new ObjectChangeOutcome<RebalancePlan>.Rejected($"The number of tasks to move, in total and per service, must be from 1 to {Most}.");
+
+        var plan = RebalancePlan.For(tx.State, request.Moves, request.PerService, now);
+        Rebalancer.Put(tx, plan, actor, now);
+        return new ObjectChangeOutcome<RebalancePlan>.Succeeded(plan);
+    }
+}

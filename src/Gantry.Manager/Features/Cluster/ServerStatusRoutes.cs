@@ -1,0 +1,32 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+
+namespace Gantry.Manager.Features.Cluster;
+
+/// <summary>The API routes for the status of the server.</summary>
+internal sealed class ServerStatusRoutes(ControlApiDependencies api, DecryptionCheck decryption) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes) =>
+        routes.Read("/v1/system", "Returns the version and health of the server.", (_, ct) => ReadAsync(ct), ApiJsonContext.Default.ServerStatus);
+
+    private async Task<ServerStatus> ReadAsync(CancellationToken ct)
+    {
+        var (facts, state) = (api.System, api.Store.Current);
+        var node = facts.NodeId() is { } id ? state.Find(id) : null;
+
+        // Not among the checks of /ready, which anybody may read: the problem names secrets and users.
+        List<ServerSelfCheckResult> checks = [.. await facts.Checks(ct)];
+        if (decryption.FindProblem(state) is { } problem)
+            checks.Add(new ServerSelfCheckResult("encryption", problem));
+        return new ServerStatus(
+            facts.Version,
+            state.Settings.ClusterId.ToString(),
+            node?.Name ?? "",
+            state.Revision.ToString(),
+            facts.StartedAt,
+            node?.Facts.EngineVersion ?? "",
+            facts.StoreBackend,
+            checks);
+    }
+}

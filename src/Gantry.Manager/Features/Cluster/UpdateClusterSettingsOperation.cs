@@ -1,0 +1,104 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Allocate;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Services;
+using Gantry.Model.Settings;
+
+namespace Gantry.Manager.Features.Cluster;
+
+/// <summary>Changes the cluster-wide settings. They apply from now on: tasks stay where they are, networks keep their subnets.</summary>
+internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvider time)
+{
+    private static readonly TimeSpan LeastLife = TimeSpan.FromHours(1);
+
+    /// <summary>The longest lifetime that browsers and operating systems accept for a certificate that is renewed.</summary>
+    private static readonly TimeSpan MostLife = TimeSpan.FromDays(825);
+
+    /// <param name="dryRun">Only returns the settings as they would be.</param>
+    public ValueTask<ObjectChangeOutcome<ClusterSettings>> RunAsync(
+        ClusterUpdateRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
+
+    internal static ObjectChangeOutcome<ClusterSettings> Apply(
+        Transaction tx, ClusterUpdateRequest request, ClusterEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    {
+        if (condition.Refuse(tx.State) is { } stale)
+            return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(stale);
+        if (Problem(tx.State, request) is { } wrong)
+            return new ObjectChangeOutcome<ClusterSettings>.Rejected(wrong);
+
+        var settings = tx.State.Settings;
+        var liveness = LivenessOf(settings, request);
+        if (liveness.Refusal() is { } impossible)
+            return new ObjectChangeOutcome<ClusterSettings>.Rejected(impossible);
+        var next = Merge(settings, request, liveness);
+        if (next != settings)
+        {
+            tx.Put(next);
+            tx.AddEvent(new ClusterEvent(now, EventType.ClusterUpdated, $"{actor} changed the cluster settings: {Changes(settings, next)}.") { Actor = actor.Name, Address = actor.Address });
+        }
+
+        return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
+    }
+
+    private static ClusterSettings Merge(ClusterSettings settings, ClusterUpdateRequest request, HeartbeatSettings liveness) => settings with
+    {
+        Scheduling = request.Strategy ?? settings.Scheduling,
+        AddressPool = request.AddressPool ?? settings.AddressPool,
+        ChosenLiveness = liveness == settings.Liveness ? settings.ChosenLiveness : liveness,
+        Rebalance = request.Rebalance ?? settings.Rebalance,
+        Mesh = request.Mesh ?? settings.Mesh,
+        ChosenNodeCertificateLife = request.NodeCertificateLife ?? settings.ChosenNodeCertificateLife,
+        ImageRateMbits = request.ImageRateMbits ?? settings.ImageRateMbits,
+        RunAsNonRoot = request.RunAsNonRoot ?? settings.RunAsNonRoot,
+    };
+
+    private static string? Problem(Snapshot state, ClusterUpdateRequest request)
+    {
+        if (request.Strategy is SchedulingStrategy.Unrecognized)
+            return "The strategy must be spread, binpack, roundrobin or epvm.";
+        if (request.AddressPool is { } pool && SubnetPool.RefusePool(pool, state.Nodes) is { } unusable)
+            return unusable;
+        if (request.NodeCertificateLife is { } life && (life < LeastLife || life > MostLife))
+            return "The lifetime of node certificates must be from 1 hour to 825 days.";
+        if (request.ImageRateMbits < 0)
+            return "The image transfer rate must be a number of Mbit/s, or 0 for no limit.";
+        if (request.Mesh is NodeTrafficEncryptionMode.Unrecognized)
+            return "The mesh must be wireguard or off.";
+        return request.Rebalance is RebalanceMode.Unrecognized ? "The rebalancing mode must be manual or auto." : null;
+    }
+
+    private static HeartbeatSettings LivenessOf(ClusterSettings settings, ClusterUpdateRequest request)
+    {
+        var before = settings.Liveness;
+        return new HeartbeatSettings(
+            request.HeartbeatEvery ?? before.HeartbeatEvery,
+            request.SuspectAfter ?? before.SuspectAfter,
+            request.DownAfter ?? before.DownAfter,
+            request.RestartGrace ?? (request.DownAfter is { } down && down > before.RestartGrace ? down : before.RestartGrace));
+    }
+
+    private static string Changes(ClusterSettings before, ClusterSettings after) => string.Join(" and ", Each(before, after));
+
+    private static IEnumerable<string> Each(ClusterSettings before, ClusterSettings after)
+    {
+        if (before.Scheduling != after.Scheduling)
+            yield return $"strategy {after.Scheduling.ToString().ToLowerInvariant()}";
+        if (before.AddressPool != after.AddressPool)
+            yield return $"address pool {after.AddressPool}";
+        if (before.Liveness != after.Liveness)
+            yield return $"{after.Liveness}";
+        if (before.Rebalance != after.Rebalance)
+            yield return $"rebalancing {after.Rebalance.ToString().ToLowerInvariant()}";
+        if (before.Mesh != after.Mesh)
+            yield return $"mesh {after.Mesh.ToString().ToLowerInvariant()}";
+        if (before.NodeCertificateLife != after.NodeCertificateLife)
+            yield return $"node certificate lifetime {after.NodeCertificateLife.TotalHours:0.##} h";
+        if (before.ImageRateMbits != after.ImageRateMbits)
+            yield return after.ImageRateMbits == 0 ? "no limit for image transfers" : $"image transfers at most {after.ImageRateMbits} Mbit/s";
+        if (before.RunAsNonRoot != after.RunAsNonRoot)
+            yield return $"run as non-root {(after.RunAsNonRoot ? "required" : "not required")}";
+    }
+}

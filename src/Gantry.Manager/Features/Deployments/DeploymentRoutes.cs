@@ -1,0 +1,56 @@
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Deployments;
+
+/// <summary>The API routes for deployments.</summary>
+internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutControlOperation changeRollout) : IApiRoutes
+{
+    private static readonly (RolloutAction Action, string Summary)[] Actions =
+    [
+        (RolloutAction.Pause, "Pauses a deployment, so that no more tasks are replaced. If-Match takes the ETag of the stack."),
+        (RolloutAction.Resume, "Resumes a paused deployment."),
+        (RolloutAction.Promote, "Promotes a canary: lets the deployment continue with its next step."),
+        (RolloutAction.Abort, "Aborts a deployment and restores the previous version."),
+    ];
+
+    public void Map(ApiRouteTable routes)
+    {
+        routes.List(
+            "/v1/deployments", "Returns deployments, newest first.", http => DeploymentLists.Create(http.QueryText("stack"), http.QueryFlag("brief")), [],
+            ("stack", "Only return deployments of this stack."), ("brief", "true: leave out what became of each task, which is most of a deployment."));
+        routes.Stream(
+            "/v1/deployments/{deployment}",
+            new RouteMetadata(AccessLevel.Read, "Returns a deployment. With watch=true, streams its changes until it has finished.")
+            {
+                Query = [ApiRouteTable.WatchFlag],
+                CanWatch = true,
+                Problems = [404, 409],
+                Response = typeof(Model.Deployments.Deployment),
+            },
+            (http, ct) =>
+            {
+                var deployment = api.Store.Current.DeploymentNamed(http.RouteText("deployment"));
+                return http.WantsEvents
+                    ? new DeploymentStream(api.Store, api.Time).RunAsync(http, deployment.Id, ct)
+                    : ApiRouteTable.WriteAsync(http, deployment, ApiJsonContext.Default.Deployment);
+            });
+        foreach (var (action, summary) in Actions)
+        {
+            routes.Answer(
+                HttpMethods.Post,
+                $"/v1/deployments/{{deployment}}/{action.ToString().ToLowerInvariant()}",
+                new RouteMetadata(AccessLevel.Write, summary) { Response = typeof(Deployment) },
+                async request =>
+                {
+                    var id = api.Store.Current.DeploymentNamed(request.Http.RouteText("deployment")).Id;
+                    var changed = ChangeResponseMapper.Done(await changeRollout.RunAsync(id, action, request.StackCondition, request.Actor, request.IsDryRun, request.Aborted));
+                    return new ApiResponse(StatusCodes.Status200OK, JsonSerializer.SerializeToUtf8Bytes(changed, ApiJsonContext.Default.Deployment));
+                });
+        }
+    }
+}

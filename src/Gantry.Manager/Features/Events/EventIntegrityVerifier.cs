@@ -1,0 +1,65 @@
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+
+namespace Gantry.Manager.Features.Events;
+
+/// <summary>Compares the stored events with their seals.</summary>
+internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner key)
+{
+    public async Task<EventIntegrityReport> RunAsync(CancellationToken ct)
+    {
+        // A seal is in the store before it is remembered, so it must be read later.
+        var newest = key.Newest;
+        var state = store.Current;
+        var found = new EventLogTamperingCollector(state.Revision.Epoch);
+        EventSeal? last = null;
+        foreach (var seal in state.EventSeals)
+        {
+            // Retention removes a seal before its events: if it is still there, so were they when they were read.
+            var rows = await store.ReadEventRowsAsync(seal.After, seal.Until, int.MaxValue, ct);
+            var isStored = store.Current.ModifiedAt(StoredObjectKey.OfObject(seal)) is not null;
+            if (isStored && key.IsSound(seal))
+            {
+                if (!Follows(last, seal))
+                    found.AddMissing();
+                Compare(seal, rows, found);
+            }
+            else if (isStored)
+            {
+                found.AddUnproven(rows);
+            }
+
+            last = seal;
+        }
+
+        if (newest is not null && newest.Revision > (last?.Until ?? 0))
+            found.AddMissing();
+        return found.Result();
+    }
+
+    /// <summary>Whether no event is missing between two seals, or before the oldest one.</summary>
+    private bool Follows(EventSeal? last, EventSeal seal) => seal.LostUntil is null && (last is null
+        ? key.IsStart(seal)
+        : seal.After == last.Until && (seal.Previous.AsSpan().SequenceEqual(last.Mac) || !key.IsSound(last)));
+
+    private void Compare(EventSeal seal, IReadOnlyList<EventBatchRow> rows, EventLogTamperingCollector found)
+    {
+        var next = 0;
+        foreach (var (revision, mark) in EventSealSigner.MarksOf(seal))
+        {
+            while (next < rows.Count && rows[next].Revision < revision)
+                found.Add(rows[next++], EventLogTamperingKind.Added);
+
+            if (next == rows.Count || rows[next].Revision > revision)
+                found.AddMissing();
+            else if (rows[next++] is var row && key.MarkOf(seal, row).AsSpan().SequenceEqual(mark))
+                found.Add(row);
+            else
+                found.Add(row, EventLogTamperingKind.Changed);
+        }
+
+        while (next < rows.Count)
+            found.Add(rows[next++], EventLogTamperingKind.Added);
+    }
+}

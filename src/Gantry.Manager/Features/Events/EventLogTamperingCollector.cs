@@ -1,0 +1,91 @@
+using System.Text.Json;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Events;
+
+/// <summary>Collects what is wrong with events, each with its neighbours. Events are added in their order.</summary>
+/// <param name="epoch">The epoch of the store.</param>
+internal sealed class EventLogTamperingCollector(long epoch)
+{
+    private const int MostProblems = 100;
+
+    private readonly List<EventLogTampering> _problems = [];
+    private EventBatchRow? _first;
+    private EventBatchRow? _last;
+    private int _events;
+
+    /// <summary>How many of the problems know the event after them.</summary>
+    private int _closed;
+
+    /// <summary>An event that is as it was written.</summary>
+    public void Add(EventBatchRow row)
+    {
+        _events += row.Count;
+        MoveTo(row);
+    }
+
+    public void Add(EventBatchRow row, EventLogTamperingKind kind)
+    {
+        // What follows a changed event is its neighbour, too.
+        Close(row);
+        Open(new EventLogTampering(kind, ItemOf(_last), null) { Stored = ItemOf(row) });
+        _last = row;
+    }
+
+    /// <summary>Events are missing here. Several times in a row is the same as once.</summary>
+    public void AddMissing()
+    {
+        if (!Continues(EventLogTamperingKind.Missing))
+            Open(new EventLogTampering(EventLogTamperingKind.Missing, ItemOf(_last), null));
+    }
+
+    /// <param name="rows">All events of a seal that proves nothing.</param>
+    public void AddUnproven(IReadOnlyList<EventBatchRow> rows)
+    {
+        if (!Continues(EventLogTamperingKind.Unproven))
+            Open(new EventLogTampering(EventLogTamperingKind.Unproven, ItemOf(_last), null));
+        _last = rows is [.., var last] ? last : _last;
+    }
+
+    public EventIntegrityReport Result() => new(_events, _first?.At, _last?.At, _problems);
+
+    private void MoveTo(EventBatchRow row)
+    {
+        Close(row);
+        _first ??= row;
+        _last = row;
+    }
+
+    private bool Continues(EventLogTamperingKind kind) => _closed < _problems.Count && _problems[^1].Kind == kind;
+
+    private void Open(EventLogTampering problem)
+    {
+        if (_problems.Count < MostProblems)
+            _problems.Add(problem);
+    }
+
+    private void Close(EventBatchRow next)
+    {
+        for (; _closed < _problems.Count; _closed++)
+            _problems[_closed] = _problems[_closed] with { Before = ItemOf(next) };
+    }
+
+    /// <summary>The last event of a commit: one is enough to recognize the place.</summary>
+    private EventItem? ItemOf(EventBatchRow? row) =>
+        row is null ? null : new EventItem(new ClusterRevision(epoch, row.Revision).ToString(), Read(row) ?? new ClusterEvent(row.At, "", "(unreadable)"));
+
+    private static ClusterEvent? Read(EventBatchRow row)
+    {
+        try
+        {
+            return JsonWithoutDefaults.Read<EventBatch>(row.Value).Events is [.., var last] ? last : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Events;
+
+/// <summary>The API routes for events.</summary>
+internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVerifier verifier) : IApiRoutes
+{
+    private const int DefaultLimit = 100;
+    private const int MostAtOnce = 10_000;
+
+    public void Map(ApiRouteTable routes)
+    {
+        routes.Read(
+            AccessLevel.Admin,
+            StackScopedRoleAccess.None,
+            "/v1/events/verification",
+            "Checks whether somebody has tampered with the events in the database.",
+            (_, ct) => verifier.RunAsync(ct),
+            ApiJsonContext.Default.EventIntegrityReport);
+        routes.Stream(
+            "/v1/events",
+            new RouteMetadata(AccessLevel.Read, "Returns events, oldest first.")
+            {
+                Response = typeof(ListResponse<EventItem>),
+                Headers = ApiRouteTable.WatchHeaders,
+                CanWatch = true,
+                ForStacks = StackScopedRoleAccess.Filtered,
+                Problems = [410, 503],
+                Query =
+                [
+                    ("since", "Only return events from this time on. With watch=true, this can also be a revision: then only later events are sent."),
+                    ("until", "Only return events before this time."),
+                    ("stack", "Only return events of this stack."),
+                    ("service", "Only return events of this service: SERVICE or STACK_SERVICE."),
+                    ("type", "Only return events whose type starts with this text, for example stack. for all stack events. Separate several values with commas."),
+                    ("limit", $"Maximum number of events to return ({DefaultLimit} by default, at most {MostAtOnce}). If more events match, only the newest are returned."),
+                    ("watch", "If true, streams new events as server-sent events."),
+                ],
+            },
+            async (http, ct) =>
+            {
+                if (http.WantsEvents)
+                    await new EventFeedStream(api.Store, api.Time, FilterOf(http)).RunAsync(http, QueryOf(http, api.Store), ct);
+                else
+                    await ApiRouteTable.WriteAsync(http, await ListAsync(api.Store, http, ct), ApiJsonContext.Default.ListResponseEventItem);
+            });
+    }
+
+    private static async Task<ListResponse<EventItem>> ListAsync(StateStore store, HttpContext http, CancellationToken ct)
+    {
+        var revision = store.Current.Revision;
+        var items = await EventFeedStream.ReadAsync(store, QueryOf(http, store), ct);
+        return new ListResponse<EventItem>(items, revision.ToString());
+    }
+
+    private static EventQuery QueryOf(HttpContext http, StateStore store) =>
+        new(ClusterRevision.None with { Epoch = store.Current.Revision.Epoch }, http.QueryNumber("limit", MostAtOnce) ?? DefaultLimit)
+        {
+            // A revision is not a time: it is where a watch resumes.
+            Since = ClusterRevision.TryParse(http.QueryText("since"), out _) && http.WantsEvents ? null : http.QueryTime("since"),
+            Until = http.QueryTime("until"),
+            Newest = true,
+            Wanted = FilterOf(http).Matches,
+        };
+
+    private static EventFilter FilterOf(HttpContext http) => new(
+        http.QueryText("stack"),
+        http.QueryText("service"),
+        http.QueryText("type")?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
+        http.Caller);
+}
+
+/// <summary>Selects the events that a client wants. Null selects all.</summary>
+/// <param name="Service">The service's name, or its full name including the stack.</param>
+/// <param name="Types">Prefixes of the event type; any of them may match.</param>
+internal sealed record EventFilter(string? Stack, string? Service, IReadOnlyList<string>? Types, Caller Caller)
+{
+    public bool Matches(ClusterEvent happened) =>
+        Caller.MaySee(happened.Stack) &&
+        (Stack is null || happened.Stack == Stack) &&
+        (Service is null || happened.Service == Service || $"{happened.Stack}_{happened.Service}" == Service) &&
+        (Types is null or [] || Types.Any(t => happened.Type.StartsWith(t, StringComparison.OrdinalIgnoreCase)));
+}

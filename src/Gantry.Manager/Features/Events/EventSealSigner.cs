@@ -1,0 +1,155 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Security.Cryptography;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+
+namespace Gantry.Manager.Features.Events;
+
+/// <summary>
+/// Makes and checks seals of events. Its key lies in the key folder, not in the store: whoever can only write the store
+/// can make no seal. Beside it lies how far events were sealed, so that the newest ones cannot be removed with their seals.
+/// </summary>
+/// <remarks>It is not the data key, because rotating that one would make all seals worthless.</remarks>
+internal sealed class EventSealSigner
+{
+    /// <summary>Commits for which a seal has room: 4 KiB of marks, which are written again with each addition.</summary>
+    public const int MostMarks = 256;
+
+    private const int MarkLength = 16;
+    private const int DistanceLength = sizeof(uint);
+    private const string KeyFile = "events.key";
+    private const string SealedFile = "events.sealed";
+
+    private readonly EncryptionKeyStore _keys;
+    private readonly byte[] _key;
+    private volatile EventSealCheckpoint? _newest;
+
+    private EventSealSigner(EncryptionKeyStore keys, byte[] key, EventSealCheckpoint? newest)
+    {
+        _keys = keys;
+        _key = key;
+        _newest = newest;
+    }
+
+    // What is MACed must not be mistaken for something else that is.
+    private enum MacPurpose : byte
+    {
+        Mark = 1,
+        Seal = 2,
+        Start = 3,
+    }
+
+    /// <summary>The newest events that were ever sealed; null when none were.</summary>
+    public EventSealCheckpoint? Newest => _newest;
+
+    /// <summary>Loads the key, or creates one.</summary>
+    /// <exception cref="FormatException">A file in the key folder is damaged.</exception>
+    public static EventSealSigner Open(EncryptionKeyStore keys)
+    {
+        if (keys.Read(KeyFile) is not { } text)
+        {
+            text = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(HMACSHA256.HashSizeInBytes));
+            keys.Write(KeyFile, text);
+        }
+
+        return new EventSealSigner(keys, Convert.FromHexString(text.Trim()), EventSealCheckpoint.Parse(keys.Read(SealedFile)));
+    }
+
+    /// <summary>Remembers how far events are sealed. Call it when the seal is in the store: the store is never behind.</summary>
+    public void Remember(EventSeal seal)
+    {
+        var newest = new EventSealCheckpoint(seal.Until, seal.Newest);
+        _keys.Write(SealedFile, newest.ToString());
+        _newest = newest;
+    }
+
+    /// <summary>Whether somebody with this key made the seal, and nobody changed it since.</summary>
+    public bool IsSound(EventSeal seal) => CryptographicOperations.FixedTimeEquals(seal.Mac, MacOf(seal));
+
+    /// <summary>Whether everything before this seal was removed because it expired.</summary>
+    public bool IsStart(EventSeal seal) => CryptographicOperations.FixedTimeEquals(seal.Start, StartOf(seal));
+
+    /// <summary>Returns the seal as the oldest one of the chain.</summary>
+    public EventSeal AsStart(EventSeal seal) => seal with { Start = StartOf(seal) };
+
+    /// <summary>Returns the seal with its MAC, after a change.</summary>
+    public EventSeal Sign(EventSeal seal) => seal with { Mac = MacOf(seal) };
+
+    public byte[] MarkOf(EventSeal seal, EventBatchRow row)
+    {
+        var mark = new byte[MarkLength];
+        BinaryPrimitives.WriteUInt32LittleEndian(mark, checked((uint)(row.Revision - seal.After)));
+        using var hmac = Begin(MacPurpose.Mark);
+        Add(hmac, row.Revision);
+        hmac.AppendData(row.Value);
+        hmac.GetHashAndReset().AsSpan(0, MarkLength - DistanceLength).CopyTo(mark.AsSpan(DistanceLength));
+        return mark;
+    }
+
+    /// <summary>The marks of a seal with the revision number of each, oldest first.</summary>
+    public static IEnumerable<(long Revision, byte[] Mark)> MarksOf(EventSeal seal) =>
+        seal.Marks.Chunk(MarkLength).Select(mark => (seal.After + BinaryPrimitives.ReadUInt32LittleEndian(mark), mark));
+
+    public static bool IsFull(EventSeal seal) => seal.Marks.Length >= MostMarks * MarkLength;
+
+    /// <summary>How many more commits fit.</summary>
+    public static int RoomIn(EventSeal seal) => MostMarks - (seal.Marks.Length / MarkLength);
+
+    private byte[] MacOf(EventSeal seal)
+    {
+        using var hmac = Begin(MacPurpose.Seal);
+        Add(hmac, seal.After);
+        Add(hmac, seal.Until);
+        Add(hmac, seal.Events);
+        Add(hmac, seal.Oldest.ToUnixTimeMilliseconds());
+        Add(hmac, seal.Newest.ToUnixTimeMilliseconds());
+        Add(hmac, seal.LostUntil?.ToUnixTimeMilliseconds() ?? 0);
+        Add(hmac, seal.Previous.Length);
+        hmac.AppendData(seal.Previous);
+        hmac.AppendData(seal.Marks);
+        return hmac.GetHashAndReset();
+    }
+
+    // Without the marks: the newest seal may be the oldest one, too, and grows.
+    private byte[] StartOf(EventSeal seal)
+    {
+        using var hmac = Begin(MacPurpose.Start);
+        Add(hmac, seal.After);
+        hmac.AppendData(seal.Previous);
+        return hmac.GetHashAndReset();
+    }
+
+    private IncrementalHash Begin(MacPurpose purpose)
+    {
+        var hmac = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, _key);
+        hmac.AppendData([(byte)purpose]);
+        return hmac;
+    }
+
+    private static void Add(IncrementalHash hmac, long number)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, number);
+        hmac.AppendData(bytes);
+    }
+}
+
+/// <summary>How far events are sealed.</summary>
+/// <param name="Revision">Revision number.</param>
+/// <param name="At">Time of the newest sealed event.</param>
+internal sealed record EventSealCheckpoint(long Revision, DateTimeOffset At)
+{
+    /// <returns>Null for null.</returns>
+    /// <exception cref="FormatException">Not what <see cref="ToString"/> returns.</exception>
+    public static EventSealCheckpoint? Parse(string? text)
+    {
+        if (text is null)
+            return null;
+        var parts = text.Split(' ');
+        return new EventSealCheckpoint(long.Parse(parts[0], CultureInfo.InvariantCulture), DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(parts[^1], CultureInfo.InvariantCulture)));
+    }
+
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Revision} {At.ToUnixTimeMilliseconds()}");
+}

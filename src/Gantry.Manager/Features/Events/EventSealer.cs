@@ -1,0 +1,107 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.State;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Events;
+
+/// <summary>Seals new events, and removes old ones together with their seals. Writes nothing when nothing happens.</summary>
+internal sealed class EventSealer(StateStore store, EventSealSigner key, TimeProvider time, ILogger<EventSealer> log) : LeaderLoop(time, log)
+{
+    /// <summary>
+    /// Events younger than this can be changed unnoticed by somebody who can write the store. Each seal is one more commit,
+    /// so it must not follow every event.
+    /// </summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+
+    /// <summary>How late old events are removed when nothing else happens.</summary>
+    private static readonly TimeSpan LongestPeriod = TimeSpan.FromMinutes(10);
+
+    private readonly TimeProvider _time = time;
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        try
+        {
+            for (long removed = 0; ;)
+            {
+                await Task.Delay(Pause, _time, leadership);
+                var seen = store.Current.Revision;
+                await SealAsync(leadership);
+                removed = await RemoveExpiredAsync(removed, leadership);
+                await store.ChangedWithinAsync(seen, LongestPeriod, _time, leadership);
+            }
+        }
+        catch (OperationCanceledException) when (leadership.IsCancellationRequested)
+        {
+            // While no server runs, the store is easiest to change.
+            await SealAsync(CancellationToken.None);
+            throw;
+        }
+    }
+
+    private async Task SealAsync(CancellationToken ct)
+    {
+        while (await SealNextAsync(ct))
+        {
+        }
+    }
+
+    /// <returns>False when all events are sealed.</returns>
+    private async Task<bool> SealNextAsync(CancellationToken ct)
+    {
+        // Commits become durable in the order of their revisions: no event of an earlier one can follow.
+        var state = store.Current;
+        var (last, now) = (state.EventSeals.LastOrDefault(), _time.GetUtcNow());
+        var room = EventSealChain.RoomAfter(last, now, key);
+        var rows = await store.ReadEventRowsAsync(last?.Until ?? 0, state.Revision.Number, room, ct);
+        if (rows.Count == 0)
+            return false;
+
+        var seal = EventSealChain.Seal(last, rows, rows.Count < room ? state.Revision.Number : rows[^1].Revision, now, key);
+        var isPut = await store.UpdateAsync(
+            tx =>
+            {
+                // False when another manager has taken over.
+                var follows = ReferenceEquals(tx.State.EventSeals.LastOrDefault(), last);
+                if (follows)
+                    tx.Put(seal);
+                return follows;
+            },
+            ct);
+        try
+        {
+            if (isPut)
+                key.Remember(seal);
+        }
+        catch (IOException failed)
+        {
+            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot write to the directory of the encryption keys: {failed.Message}", failed);
+        }
+
+        return true;
+    }
+
+    /// <param name="removed">The revision number up to which events are removed.</param>
+    /// <returns>The same, afterwards.</returns>
+    private async Task<long> RemoveExpiredAsync(long removed, CancellationToken ct)
+    {
+        // Seals first: after a crash in between there are events without a seal, which the next run removes, but never
+        // seals of events that seem to be missing.
+        var start = await store.UpdateAsync(
+            tx =>
+            {
+                var seals = tx.State.EventSeals.ToList();
+                if (EventSealChain.Expired(seals, _time.GetUtcNow(), key) is > 0 and var expired)
+                {
+                    seals.Take(expired).ToList().ForEach(tx.Remove);
+                    tx.Put(EventSealChain.Start(seals, expired, key));
+                }
+
+                return tx.State.EventSeals.FirstOrDefault()?.After ?? 0;
+            },
+            ct);
+        if (start > removed)
+            await store.RemoveEventsAsync(start, ct);
+        return start;
+    }
+}

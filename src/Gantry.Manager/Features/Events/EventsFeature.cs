@@ -1,0 +1,10 @@
+using Gantry.Manager.Transport;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Events;
+
+/// <summary>Registers the operations and routes of this folder.</summary>
+internal static class EventsFeature
+{
+    public static IServiceCollection AddEvents(this IServiceCollection services) => services.AddSingleton<IApiRoutes, EventRoutes>();
+}

@@ -1,0 +1,105 @@
+using System.Collections.ObjectModel;
+using System.Text.Json;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Registries;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Images;
+
+/// <summary>Asks registries, through a worker, which digests image tags currently point to.</summary>
+internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets, WorkerStreamOpener streams, TimeProvider time)
+{
+    /// <summary>
+    /// Maximum concurrent look-ups. Each takes one or two requests to a registry; more at once could look like an
+    /// attack.
+    /// </summary>
+    private const int AtOnce = 4;
+
+    private const int LongestAnswer = 16_384;
+
+    // Timeout for all images together: a deploy with more images does not wait longer.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <param name="images">Names as written in files.</param>
+    /// <param name="logins">Logins sent with the request; for other hosts those stored in the cluster are used.</param>
+    public async Task<ResolvedImages> FindAsync(IEnumerable<string> images, IReadOnlyList<RegistryLogin> logins, CancellationToken ct)
+    {
+        var asked = images.Distinct().Order(StringComparer.Ordinal).ToList();
+        if (asked.Count == 0)
+            return ResolvedImages.None;
+
+        using var patience = new CancellationTokenSource(Patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var turns = new SemaphoreSlim(AtOnce);
+        var answers = await Task.WhenAll(asked.Select(AskInTurnAsync));
+
+        var digests = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var warnings = new List<string>();
+        foreach (var (image, answer) in asked.Zip(answers))
+        {
+            if (answer.Digest is { } digest)
+                digests[image] = digest;
+            else
+                warnings.Add($"Could not resolve image {image} to a digest in its registry. Running tasks keep their image, and new tasks pull it by its tag. {answer.Problem}");
+        }
+
+        return new ResolvedImages(digests, warnings);
+
+        async Task<ResolvedImage> AskInTurnAsync(string image)
+        {
+            try
+            {
+                await turns.WaitAsync(either.Token);
+                try
+                {
+                    return await ResolveAsync(image, logins, either.Token);
+                }
+                finally
+                {
+                    turns.Release();
+                }
+            }
+            catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+            {
+                return new ResolvedImage(Digest: null, $"No response within {Patience.TotalSeconds:0} s.");
+            }
+        }
+    }
+
+    /// <param name="logins">See <see cref="FindAsync"/>.</param>
+    public async Task<ResolvedImage> ResolveAsync(string image, IReadOnlyList<RegistryLogin> logins, CancellationToken ct)
+    {
+        if (await WorkerStreamOpener.FirstReachableAsync(store, time, ct) is not { } node)
+            return new ResolvedImage(Digest: null, "No node is ready to query the registry. Run 'gantry node ls' to see why.");
+
+        var host = ImageReferenceParser.HostOf(image);
+        var login = logins.FirstOrDefault(l => l.Host == host) ?? EncryptedRegistryLoginReader.Find(store.Current, host, secrets);
+        try
+        {
+            var answer = await streams.ReadAsync(
+                node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ResolveImage) { Image = image, Login = login }, LongestAnswer, ct);
+            return answer.Length > 0 ? JsonWithoutDefaults.Read<ResolvedImage>(answer.Span) : Silent(node);
+        }
+        catch (Exception failure) when (failure is WorkerConnectionException or IOException or JsonException)
+        {
+            return new ResolvedImage(Digest: null, $"Node {node.Name} could not query the registry: {failure.Message}");
+        }
+    }
+
+    // An older worker closes streams of a kind that it does not know.
+    private static ResolvedImage Silent(Node node) =>
+        new(Digest: null, $"Node {node.Name} did not respond. If it runs an older version of Gantry than this server, upgrade it.");
+}
+
+/// <summary>What registries reported about images.</summary>
+/// <param name="Digests">Digests by image name as written in the files. Images that could not be resolved are missing.</param>
+/// <param name="Warnings">Which images could not be resolved and why, one sentence per image.</param>
+internal sealed record ResolvedImages(IReadOnlyDictionary<string, string> Digests, IReadOnlyList<string> Warnings)
+{
+    public static readonly ResolvedImages None = new(ReadOnlyDictionary<string, string>.Empty, []);
+}

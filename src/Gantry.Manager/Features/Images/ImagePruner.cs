@@ -1,0 +1,36 @@
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Images;
+
+/// <summary>Asks all nodes to remove their unused images. Safe to repeat.</summary>
+internal sealed class ImagePruner(ControlApiDependencies api)
+{
+    private const int MaxResponseBytes = 1 << 20;
+
+    /// <summary>Prunes, and records an event for each node that removed an image.</summary>
+    public async Task<ImagePruneResponse> PruneAsync(Actor actor, bool isDryRun, CancellationToken ct)
+    {
+        // A client that disconnects must not leave removed images without their event.
+        var results = await NodeQueryResults<IReadOnlyList<PrunedImage>>.ReadAsync(
+            api,
+            id => new WorkerStreamRequest(id, WorkerStreamType.PruneImages) { IsDryRun = isDryRun },
+            MaxResponseBytes,
+            isDryRun ? ct : CancellationToken.None);
+        foreach (var (node, images) in results.All.Where(r => !isDryRun && r.Answer.Count > 0))
+        {
+            var message = $"{actor} removed unused images from node {node.Name}: {string.Join(", ", images.Select(i => i.Name))}.";
+            var pruned = new ClusterEvent(api.Time.GetUtcNow(), EventType.ImagePruned, message)
+            {
+                NodeId = node.Id,
+                Actor = actor.Name,
+                Address = actor.Address,
+            };
+            await api.Store.UpdateAsync(tx => tx.AddEvent(pruned), CancellationToken.None);
+        }
+
+        return new ImagePruneResponse([.. results.All.SelectMany(r => r.Answer.Select(i => i with { Node = r.Node.Name }))], results.Missing);
+    }
+}

@@ -1,0 +1,188 @@
+using System.Buffers.Text;
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Gantry.Manager.Features.Ingress;
+
+/// <summary>Talks to an ACME server (RFC 8555) with the key of one account, which signs each request.</summary>
+/// <param name="directory">Address of the server's directory.</param>
+internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, TimeProvider time)
+{
+    /// <summary>The server asks for a file on port 80.</summary>
+    public const string OverHttp = "http-01";
+
+    /// <summary>The server looks at a certificate on port 443.</summary>
+    public const string OverTls = "tls-alpn-01";
+
+    private const int MostTries = 4;
+    private static readonly TimeSpan PollPeriod = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a server may take to check a host or to issue a certificate.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private JsonNode? _addresses;
+    private string? _account;
+    private string? _nonce;
+
+    /// <summary>What a host must answer to a challenge with this token: it proves that the account controls the host.</summary>
+    public string AnswerTo(string token) => $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(PublicKey().ToJsonString())))}";
+
+    /// <summary>Obtains a certificate for one host.</summary>
+    /// <param name="way"><see cref="OverHttp"/> or <see cref="OverTls"/>.</param>
+    /// <param name="prove">Makes the answer to a token available at the host.</param>
+    /// <param name="request">The signing request, DER.</param>
+    /// <returns>The certificate and those between it and the root, PEM.</returns>
+    /// <exception cref="AcmeException">The server refused.</exception>
+    /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
+    public async Task<string> ObtainAsync(string host, string? email, string way, Func<string, Task> prove, byte[] request, CancellationToken ct)
+    {
+        await OpenAccountAsync(email, ct);
+        var (order, address) = await PostAsync(await AddressAsync("newOrder", ct), new JsonObject { ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }) }, ct);
+        foreach (var authorization in Texts(order["authorizations"]))
+            await AuthorizeAsync(authorization, way, prove, ct);
+        await PostAsync(TextOf(order, "finalize"), new JsonObject { ["csr"] = Base64Url.EncodeToString(request) }, ct);
+        var issued = await UntilAsync(address ?? throw new AcmeException("The ACME server returned no URL for the order."), "valid", ct);
+        return await DownloadAsync(TextOf(issued, "certificate"), ct);
+    }
+
+    private async Task OpenAccountAsync(string? email, CancellationToken ct)
+    {
+        if (_account is not null)
+            return;
+        JsonArray contact = email is null ? [] : [(JsonNode)$"mailto:{email}"];
+        (_, _account) = await PostAsync(await AddressAsync("newAccount", ct), new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact }, ct);
+    }
+
+    private async Task AuthorizeAsync(string address, string way, Func<string, Task> prove, CancellationToken ct)
+    {
+        var (authorization, _) = await PostAsync(address, null, ct);
+        if (TextOf(authorization, "status") == "valid")
+            return;
+        var challenge = authorization["challenges"]?.AsArray().FirstOrDefault(c => c?["type"]?.ToString() == way)
+            ?? throw new AcmeException($"The ACME server does not offer the challenge {way} for this host.") { IsUnproven = true };
+        await prove(TextOf(challenge, "token"));
+        await PostAsync(TextOf(challenge, "url"), [], ct);
+        await UntilAsync(address, "valid", ct, isProof: true);
+    }
+
+    /// <summary>Waits until an order or authorization has a state.</summary>
+    private async Task<JsonNode> UntilAsync(string address, string wanted, CancellationToken ct, bool isProof = false)
+    {
+        var since = time.GetTimestamp();
+        while (true)
+        {
+            var (found, _) = await PostAsync(address, null, ct);
+            var status = TextOf(found, "status");
+            if (status == wanted)
+                return found;
+            if (status is "invalid" or "deactivated" or "expired" or "revoked" || time.GetElapsedTime(since) > Patience)
+                throw new AcmeException(ReasonIn(found) ?? $"The ACME server did not complete the request: the status is {status}.") { IsUnproven = isProof };
+            await Task.Delay(PollPeriod, time, ct);
+        }
+    }
+
+    private async Task<string> DownloadAsync(string address, CancellationToken ct)
+    {
+        using var response = await SendAsync(address, null, ct);
+        return await response.Content.ReadAsStringAsync(ct);
+    }
+
+    private async Task<(JsonNode Body, string? Location)> PostAsync(string address, JsonObject? payload, CancellationToken ct)
+    {
+        using var response = await SendAsync(address, payload, ct);
+        var text = await response.Content.ReadAsStringAsync(ct);
+        return (ParsedOf(text) ?? new JsonObject(), response.Headers.Location?.ToString());
+    }
+
+    /// <param name="payload">Null: only reads (POST-as-GET).</param>
+    private async Task<HttpResponseMessage> SendAsync(string address, JsonObject? payload, CancellationToken ct)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var nonce = _nonce ?? await NewNonceAsync(ct);
+            _nonce = null;
+            using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = new StringContent(Signed(address, payload, nonce)) };
+            request.Content.Headers.ContentType = new("application/jose+json");
+            var response = await http.SendAsync(request, ct);
+            _nonce = NonceIn(response);
+            if (response.IsSuccessStatusCode)
+                return response;
+            using (response)
+            {
+                var problem = ParsedOf(await response.Content.ReadAsStringAsync(ct)) ?? new JsonObject();
+
+                // Servers forget nonces at will, and expect another attempt.
+                var isForgotten = problem["type"]?.ToString().EndsWith(":badNonce", StringComparison.Ordinal) is true;
+                if (!isForgotten || attempt == MostTries)
+                    throw Refused(response, problem);
+            }
+        }
+    }
+
+    private AcmeException Refused(HttpResponseMessage response, JsonNode problem)
+    {
+        var wait = response.Headers.RetryAfter is { } after ? after.Delta ?? after.Date - time.GetUtcNow() : null;
+        return new AcmeException(problem["detail"]?.ToString() ?? $"The ACME server responded with status {(int)response.StatusCode}.")
+        {
+            RetryAfter = wait ?? (response.StatusCode == HttpStatusCode.TooManyRequests ? TimeSpan.FromHours(1) : null),
+        };
+    }
+
+    private async Task<string> NewNonceAsync(CancellationToken ct)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Head, await AddressAsync("newNonce", ct));
+        using var response = await http.SendAsync(request, ct);
+        return NonceIn(response) ?? throw new AcmeException("The ACME server returned no nonce.");
+    }
+
+    private async Task<string> AddressAsync(string name, CancellationToken ct)
+    {
+        _addresses ??= ParsedOf(await http.GetStringAsync(directory, ct)) ?? throw new AcmeException($"{directory} is not the directory URL of an ACME server.");
+        return TextOf(_addresses, name);
+    }
+
+    private string Signed(string address, JsonObject? payload, string nonce)
+    {
+        var header = new JsonObject { ["alg"] = "ES256", ["nonce"] = nonce, ["url"] = address };
+        if (_account is null)
+            header["jwk"] = PublicKey();
+        else
+            header["kid"] = _account;
+        var (head, body) = (Encoded(header.ToJsonString()), payload is null ? "" : Encoded(payload.ToJsonString()));
+        var signature = key.SignData(Encoding.ASCII.GetBytes($"{head}.{body}"), HashAlgorithmName.SHA256);
+        return new JsonObject { ["protected"] = head, ["payload"] = body, ["signature"] = Base64Url.EncodeToString(signature) }.ToJsonString();
+    }
+
+    // In the order in which the key's hash is defined (RFC 7638).
+    private JsonObject PublicKey()
+    {
+        var point = key.ExportParameters(false).Q;
+        return new JsonObject { ["crv"] = "P-256", ["kty"] = "EC", ["x"] = Base64Url.EncodeToString(point.X), ["y"] = Base64Url.EncodeToString(point.Y) };
+    }
+
+    private static string Encoded(string text) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(text));
+
+    private static string? NonceIn(HttpResponseMessage response) => response.Headers.TryGetValues("Replay-Nonce", out var values) ? values.FirstOrDefault() : null;
+
+    private static JsonNode? ParsedOf(string text)
+    {
+        try
+        {
+            return text.Length == 0 ? null : JsonNode.Parse(text);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private static string TextOf(JsonNode node, string name) => node[name]?.ToString() ?? throw new AcmeException($"The ACME server's response has no {name}.");
+
+    private static IEnumerable<string> Texts(JsonNode? node) => (node as JsonArray ?? []).Select(t => t?.ToString()).OfType<string>();
+
+    private static string? ReasonIn(JsonNode node) =>
+        node["error"]?["detail"]?.ToString() ?? (node["challenges"] as JsonArray ?? []).Select(c => c?["error"]?["detail"]?.ToString()).FirstOrDefault(d => d is not null);
+}

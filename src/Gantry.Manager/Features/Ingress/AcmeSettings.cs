@@ -1,0 +1,9 @@
+namespace Gantry.Manager.Features.Ingress;
+
+/// <summary>The ACME server that issues certificates for <c>tls: auto</c>.</summary>
+/// <param name="Email">Told to the server, for notices. Null: none.</param>
+/// <param name="Roots">PEM of the CAs that the server's own certificate may have; null: those of this machine.</param>
+internal sealed record AcmeSettings(Uri Directory, string? Email = null, string? Roots = null)
+{
+    public static readonly Uri LetsEncrypt = new("https://acme-v02.api.letsencrypt.org/directory");
+}

@@ -1,0 +1,78 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Gantry.Manager.Crypto;
+using Gantry.Model.Certificates;
+
+namespace Gantry.Manager.Features.Ingress;
+
+/// <summary>Makes and reads certificates for web servers. ECDSA P-256.</summary>
+internal static class IngressCertificateFactory
+{
+    private const string ServerUse = "1.3.6.1.5.5.7.3.1";
+    private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
+    private static readonly TimeSpan Lifetime = TimeSpan.FromDays(90);
+
+    /// <summary>A CA for the cluster's own certificates.</summary>
+    public static StoredIngressCertificate Authority(DataKeyCipher box, DateTimeOffset now)
+    {
+        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=Gantry ingress CA", pair, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
+        using var made = request.CreateSelfSigned(now - ClusterCertificateAuthority.Backdated, now + AuthorityLifetime);
+        return Read(new StoredIngressCertificate(GeneratedIngressCertificateNames.Authority, IngressCertificateSource.Authority, now), made.ExportCertificatePem(), pair.ExportPkcs8PrivateKeyPem(), box);
+    }
+
+    /// <summary>A certificate signed by that CA, for the next version of one that may exist.</summary>
+    public static StoredIngressCertificate Sign(StoredIngressCertificate before, string host, StoredIngressCertificate authority, DataKeyCipher box, DateTimeOffset now)
+    {
+        using var issuer = X509Certificate2.CreateFromPem(authority.Chain, Encoding.ASCII.GetString(box.Open(authority.SealedKey)));
+        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = RequestFor(host, pair);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerUse)], false));
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        var until = now + Lifetime < authority.ValidUntil ? now + Lifetime : authority.ValidUntil;
+        using var signed = request.Create(issuer, now - ClusterCertificateAuthority.Backdated, until, RandomNumberGenerator.GetBytes(16));
+        return Read(before, signed.ExportCertificatePem(), pair.ExportPkcs8PrivateKeyPem(), box) with { UpdatedAt = now };
+    }
+
+    /// <summary>A request for a certificate with one name.</summary>
+    public static CertificateRequest RequestFor(string host, ECDsa pair)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName(host);
+
+        // The name stands in the extension: a common name may have 64 letters at most.
+        var request = new CertificateRequest(new X500DistinguishedName(""), pair, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(names.Build(critical: true));
+        return request;
+    }
+
+    /// <returns>The next version, with these files.</returns>
+    /// <param name="chain">The certificate first, PEM.</param>
+    /// <param name="key">Unencrypted, PEM.</param>
+    /// <exception cref="CryptographicException">They are not PEM, or do not belong together.</exception>
+    /// <exception cref="ArgumentException">As above.</exception>
+    public static StoredIngressCertificate Read(StoredIngressCertificate before, string chain, string key, DataKeyCipher box)
+    {
+        using var certificate = X509Certificate2.CreateFromPem(chain, key);
+        var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(e => e.EnumerateDnsNames()).Select(n => n.ToLowerInvariant());
+        return before with
+        {
+            Version = before.Version + 1,
+            Hosts = [.. names.Distinct()],
+            Chain = chain,
+            SealedKey = box.Seal(Encoding.ASCII.GetBytes(key)),
+            ValidFrom = new DateTimeOffset(certificate.NotBefore.ToUniversalTime()),
+            ValidUntil = new DateTimeOffset(certificate.NotAfter.ToUniversalTime()),
+            Challenges = [],
+            Problem = null,
+            Failures = 0,
+            RetryAt = null,
+        };
+    }
+}

@@ -1,0 +1,237 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Leadership;
+using Gantry.Manager.State;
+using Gantry.Model.Certificates;
+using Gantry.Model.Events;
+using Gantry.Model.Ingress;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Ingress;
+
+/// <summary>
+/// Obtains and renews the certificates that routes need, once for the whole cluster: from an ACME server, or signed by the
+/// cluster's own CA.
+/// </summary>
+internal sealed partial class IngressCertificateRenewalLoop(StateStore store, DataKeyCipher box, AcmeSettings acme, TimeProvider time, ILogger<IngressCertificateRenewalLoop> log) : LeaderLoop(time, log)
+{
+    private const int HttpPort = 80;
+    private const int HttpsPort = 443;
+
+    /// <summary>Changes of the store come by the hundred; certificates are not in such a hurry.</summary>
+    private static readonly TimeSpan ShortestPeriod = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan LongestPeriod = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long until every ingress answers a new challenge. They are told at once; this is what a busy node takes.</summary>
+    private static readonly TimeSpan Spreading = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LongestRetry = TimeSpan.FromHours(6);
+
+    private readonly TimeProvider _time = time;
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        // An ACME server may take minutes. Meanwhile other hosts get certificates of the cluster's own.
+        var obtaining = Task.CompletedTask;
+        try
+        {
+            while (!leadership.IsCancellationRequested)
+            {
+                var state = store.Current;
+                if (!box.IsLocked)
+                {
+                    var due = RequiredIngressCertificateFinder.Due(state, _time.GetUtcNow());
+                    foreach (var need in due.Where(n => n.Source == IngressCertificateSource.Internal))
+                        await SignAsync(need, leadership);
+                    if (obtaining.IsCompleted)
+                    {
+                        await obtaining;
+                        obtaining = due.FirstOrDefault(n => n.Source == IngressCertificateSource.Acme) is { } next ? ObtainAsync(next, leadership) : Task.CompletedTask;
+                    }
+
+                    await DropUnneededAsync(state, leadership);
+                }
+
+                await Task.Delay(ShortestPeriod, _time, leadership);
+                await ChangedAsync(state, obtaining, leadership);
+            }
+        }
+        finally
+        {
+            await obtaining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Waits for a change of the store, for the end of an attempt that runs, and no longer than <see cref="LongestPeriod"/>.</summary>
+    private async Task ChangedAsync(Snapshot state, Task obtaining, CancellationToken ct)
+    {
+        using var longest = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        longest.CancelAfter(LongestPeriod);
+        var changed = store.ChangedAsync(state.Revision, longest.Token);
+        await (obtaining.IsCompleted ? changed : Task.WhenAny(changed, obtaining)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await longest.CancelAsync();
+    }
+
+    private async Task SignAsync(RequiredIngressCertificate need, CancellationToken ct) => await store.UpdateAsync(
+        tx =>
+        {
+            var now = _time.GetUtcNow();
+            if (tx.State.FindCertificate(GeneratedIngressCertificateNames.Authority) is not { } authority || authority.ValidUntil <= now)
+            {
+                authority = IngressCertificateFactory.Authority(box, now);
+                tx.Put(authority);
+            }
+
+            tx.Put(IngressCertificateFactory.Sign(tx.State.FindCertificate(need.Name) ?? new StoredIngressCertificate(need.Name, need.Source, now), need.Host, authority, box, now));
+        },
+        ct);
+
+    private async Task ObtainAsync(RequiredIngressCertificate need, CancellationToken ct)
+    {
+        try
+        {
+            using var account = await AccountAsync(ct);
+            using var http = HttpClientOf(acme);
+            using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var chain = await ObtainAsync(need, new AcmeClient(http, acme.Directory, account, _time), IngressCertificateFactory.RequestFor(need.Host, pair).CreateSigningRequest(), ct);
+            await ChangeAsync(need, known => IngressCertificateFactory.Read(known, chain, pair.ExportPkcs8PrivateKeyPem(), box), EventType.CertificateIssued, _ => $"The certificate for {need.Host} was issued.", ct);
+            LogIssued(need.Host);
+        }
+        catch (Exception failure) when (failure is not StoreUnavailableException && !ct.IsCancellationRequested)
+        {
+            // Whatever the server responded: without a pause it would be asked again every second.
+            var (reason, asked) = (ReasonOf(failure), (failure as AcmeException)?.RetryAfter ?? TimeSpan.Zero);
+            await ChangeAsync(need, known => Failed(known, reason, asked), EventType.CertificateFailed, known => $"Could not get a certificate for {need.Host}: {reason} The next attempt is at {known.RetryAt:u}.", ct);
+            LogFailed(need.Host, reason);
+        }
+    }
+
+    /// <summary>Lets the server check the host over HTTP, and if that fails over TLS: one of the ports may be closed.</summary>
+    private async Task<string> ObtainAsync(RequiredIngressCertificate need, AcmeClient client, byte[] request, CancellationToken ct)
+    {
+        var failures = new List<string>();
+        foreach (var (way, port) in new[] { (AcmeClient.OverHttp, HttpPort), (AcmeClient.OverTls, HttpsPort) })
+        {
+            if (RequiredIngressCertificateFinder.PublisherOf(store.Current, port) is { } other)
+            {
+                failures.Add($"Port {port} is published by service {other}, so the ACME server cannot reach the ingress.");
+                continue;
+            }
+
+            try
+            {
+                return await client.ObtainAsync(need.Host, acme.Email, way, token => ProveAsync(need, new AcmeChallenge(token, client.AnswerTo(token)) { TlsHost = way == AcmeClient.OverTls ? need.Host : null }, ct), request, ct);
+            }
+            catch (AcmeException unproven) when (unproven.IsUnproven)
+            {
+                failures.Add($"Port {port}: {ReasonOf(unproven)}");
+            }
+        }
+
+        throw new AcmeException(string.Join(' ', failures));
+    }
+
+    private async Task ProveAsync(RequiredIngressCertificate need, AcmeChallenge challenge, CancellationToken ct)
+    {
+        await store.UpdateAsync(tx => tx.Put(KnownOf(tx, need) with { Challenges = [challenge] }), ct);
+        await Task.Delay(Spreading, _time, ct);
+    }
+
+    /// <returns>A sentence.</returns>
+    private static string ReasonOf(Exception failure)
+    {
+        var reason = failure switch
+        {
+            OperationCanceledException => "The ACME server did not respond in time",
+
+            // The outer one only says that TLS failed.
+            HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: { } inner } => inner.Message,
+            _ => failure.Message,
+        };
+        return reason.EndsWith('.') ? reason : $"{reason}.";
+    }
+
+    private StoredIngressCertificate Failed(StoredIngressCertificate known, string reason, TimeSpan asked)
+    {
+        var wait = FirstRetry * Math.Pow(2, Math.Min(known.Failures, 10));
+        wait = wait > LongestRetry ? LongestRetry : wait;
+        return known with { Problem = reason, Failures = known.Failures + 1, RetryAt = _time.GetUtcNow() + (asked > wait ? asked : wait), Challenges = [] };
+    }
+
+    private async Task ChangeAsync(RequiredIngressCertificate need, Func<StoredIngressCertificate, StoredIngressCertificate> change, string type, Func<StoredIngressCertificate, string> message, CancellationToken ct) => await store.UpdateAsync(
+        tx =>
+        {
+            var now = _time.GetUtcNow();
+            var next = change(KnownOf(tx, need)) with { UpdatedAt = now };
+            tx.Put(next);
+            tx.AddEvent(new ClusterEvent(now, type, message(next)));
+        },
+        ct);
+
+    private StoredIngressCertificate KnownOf(Transaction tx, RequiredIngressCertificate need) =>
+        tx.State.FindCertificate(need.Name) ?? new StoredIngressCertificate(need.Name, need.Source, _time.GetUtcNow());
+
+    /// <summary>The key of the cluster's account: made once, so that limits and notices of the server stay in one place.</summary>
+    private async Task<ECDsa> AccountAsync(CancellationToken ct)
+    {
+        var name = GeneratedIngressCertificateNames.OfAccount(acme.Directory);
+        if (store.Current.FindCertificate(name) is not { } account)
+        {
+            using var made = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var pem = Encoding.ASCII.GetBytes(made.ExportPkcs8PrivateKeyPem());
+
+            // Encrypted inside the update, so that a key rotation either finds it or comes before it.
+            account = await store.UpdateAsync(
+                tx =>
+                {
+                    var created = new StoredIngressCertificate(name, IngressCertificateSource.AcmeAccount, _time.GetUtcNow()) { SealedKey = box.Seal(pem) };
+                    tx.Put(created);
+                    return created;
+                },
+                ct);
+        }
+
+        var key = ECDsa.Create();
+        key.ImportFromPem(Encoding.ASCII.GetString(box.Open(account.SealedKey)));
+        return key;
+    }
+
+    private async Task DropUnneededAsync(Snapshot state, CancellationToken ct)
+    {
+        if (RequiredIngressCertificateFinder.Unneeded(state, _time.GetUtcNow()).ToList() is { Count: > 0 } unneeded)
+        {
+            await store.UpdateAsync(
+                tx =>
+                {
+                    foreach (var name in unneeded)
+                        tx.Remove(StoredObjectKey.OfCertificate(name));
+                },
+                ct);
+        }
+    }
+
+    private static HttpClient HttpClientOf(AcmeSettings settings)
+    {
+        var handler = new SocketsHttpHandler();
+        if (settings.Roots is { } pem)
+        {
+            var roots = new X509Certificate2Collection();
+            roots.ImportFromPem(pem);
+            handler.SslOptions.CertificateChainPolicy = ClusterCertificateValidator.PolicyOf([.. roots]);
+        }
+
+        return new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(30), DefaultRequestHeaders = { { "User-Agent", "gantry" } } };
+    }
+
+    [LoggerMessage(LogLevel.Information, "The certificate for {Host} was issued")]
+    private partial void LogIssued(string host);
+
+    [LoggerMessage(LogLevel.Warning, "Could not get a certificate for {Host}: {Reason}")]
+    private partial void LogFailed(string host, string reason);
+}
+
+internal sealed record RequiredIngressCertificate(string Name, string Host, IngressCertificateSource Source);

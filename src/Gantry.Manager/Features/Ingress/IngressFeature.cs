@@ -1,0 +1,10 @@
+using Gantry.Manager.Transport;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Ingress;
+
+/// <summary>Registers the operations and routes of this folder.</summary>
+internal static class IngressFeature
+{
+    public static IServiceCollection AddIngress(this IServiceCollection services) => services.AddSingleton<PauseServiceIngressOperation>().AddSingleton<RemoveCertificateOperation>().AddSingleton<StoreCertificateOperation>().AddSingleton<IApiRoutes, IngressApiRoutes>();
+}

@@ -1,0 +1,44 @@
+using System.Security.Cryptography;
+using System.Text.RegularExpressions;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Certificates;
+using Gantry.Model.Events;
+using Gantry.Model.Ingress;
+
+namespace Gantry.Manager.Features.Ingress;
+
+/// <summary>Stores a certificate that a user has, its key encrypted, or replaces it. Nodes show it at once.</summary>
+internal sealed partial class StoreCertificateOperation(StateStore store, DataKeyCipher box, TimeProvider time)
+{
+    public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(
+        string name, PutCertificateRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(tx => precondition.Check("certificate", name, tx.State.FindCertificate(name)) ?? Apply(tx, name, request, actor), dryRun, ct);
+
+    private ObjectChangeOutcome<StoredIngressCertificate> Apply(Transaction tx, string name, PutCertificateRequest request, Actor actor)
+    {
+        var now = time.GetUtcNow();
+        if (!NamePattern().IsMatch(name) || name is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal or IngressTlsKeywords.Off or GeneratedIngressCertificateNames.Authority)
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"'{name}' is not a valid certificate name: use letters, digits and . _ - only. The names {IngressTlsKeywords.Auto}, {IngressTlsKeywords.Internal}, {IngressTlsKeywords.Off} and {GeneratedIngressCertificateNames.Authority} are reserved.");
+        StoredIngressCertificate next;
+        try
+        {
+            next = IngressCertificateFactory.Read(tx.State.FindCertificate(name) ?? new StoredIngressCertificate(name, IngressCertificateSource.File, now), request.Chain, request.Key, box) with { UpdatedAt = now };
+        }
+        catch (Exception wrong) when (wrong is CryptographicException and not AuthenticationTagMismatchException or ArgumentException)
+        {
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"Cannot read the certificate or its key: {wrong.Message} Both must be in PEM format, and the key must not be encrypted.");
+        }
+
+        if (next.ValidUntil <= now)
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"The certificate expired at {next.ValidUntil:u}.");
+        tx.Put(next);
+        tx.AddEvent(new ClusterEvent(now, EventType.CertificateStored, $"{actor} stored the certificate {name}, which is valid until {next.ValidUntil:u}.") { Actor = actor.Name, Address = actor.Address });
+        return new ObjectChangeOutcome<StoredIngressCertificate>.Succeeded(next);
+    }
+
+    [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]{0,62}\z")]
+    private static partial Regex NamePattern();
+}

@@ -1,0 +1,25 @@
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+
+namespace Gantry.Manager.Features.Networks;
+
+/// <summary>The API routes for networks.</summary>
+internal sealed class NetworkRoutes(ControlApiDependencies api) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        var networks = NetworkLists.Create();
+        routes.Read(
+            "/v1/network-status",
+            "Returns the current network status of each node: its connections to other nodes, and the container addresses to which it routes the traffic for each service.",
+            (http, ct) => new NodeConnectivityCollector(api).ReadAsync(http.QueryText("service"), ct),
+            ApiJsonContext.Default.ClusterNetworkStatus,
+            ("service", "Only report problems of this service (full name), and problems that affect whole nodes."));
+        routes.List("/v1/networks", "Returns the networks of the cluster.", _ => networks);
+        routes.One(
+            "/v1/networks/{network}",
+            "Returns the network with this full name, for example shop_default.",
+            (http, state) => (networks.Find(state, http.RouteText("network")) ?? throw ApiProblemFactory.CreateFullNameNotFound("network", http.RouteText("network")), null),
+            ApiJsonContext.Default.NetworkItem);
+    }
+}

@@ -1,0 +1,23 @@
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Networks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Networks;
+
+/// <summary>Asks all nodes how their networks are, and finds what does not agree.</summary>
+internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
+{
+    private const int LongestAnswer = 1 << 24;
+
+    /// <param name="service">Full name; null: all services.</param>
+    public async Task<ClusterNetworkStatus> ReadAsync(string? service, CancellationToken ct)
+    {
+        var answers = await NodeQueryResults<NodeNetworkStatus>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.NetworkStatus), LongestAnswer, ct);
+        var known = answers.All.Select(a => a.Answer with { Node = a.Node.Name }).ToList();
+        return new ClusterNetworkStatus(
+            known,
+            [.. NetworkConsistencyCheck.Of(api.Store.Current, known).Where(f => service is null || f.Service is null || f.Service == service)],
+            answers.Missing);
+    }
+}

@@ -1,0 +1,96 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text.Json;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Ids;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Nodes;
+
+/// <summary>
+/// Receives heartbeats and answers them, one line each. The request that carries them may last for months, so the
+/// checks made at the start of a request are repeated for each heartbeat.
+/// </summary>
+internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, Caller?> authenticate, ClusterCertificateAuthority authority, DeniedNodeRequestRecorder refusals, NodeRateLimiter quota)
+{
+    private const int LongestHeartbeat = 1_024;
+
+    private static readonly HeartbeatResponse Heard = new();
+    private static readonly byte[] HeardLine = [.. JsonWithoutDefaults.WriteBytes(Heard), (byte)'\n'];
+
+    /// <summary>Returns when the worker has disconnected or must disconnect.</summary>
+    public async Task AnswerAsync(HttpContext http, NodeId node, CancellationToken ct)
+    {
+        var told = Heard;
+        while (true)
+        {
+            var read = await http.Request.BodyReader.ReadAsync(ct);
+            var rest = read.Buffer;
+            while (rest.PositionOf((byte)'\n') is { } end)
+            {
+                var answer = await RecordAsync(http, node, rest.Slice(0, end), ct);
+                Write(http.Response.BodyWriter, answer, told);
+                await http.Response.BodyWriter.FlushAsync(ct);
+                if (answer.Problem is not null)
+                    return;
+                told = answer;
+                rest = rest.Slice(rest.GetPosition(1, end));
+            }
+
+            http.Request.BodyReader.AdvanceTo(rest.Start, rest.End);
+            if (read.IsCompleted || rest.Length > LongestHeartbeat)
+                return;
+        }
+    }
+
+    /// <returns>All current values, whether they have changed or not.</returns>
+    private async Task<HeartbeatResponse> RecordAsync(HttpContext http, NodeId node, ReadOnlySequence<byte> line, CancellationToken ct)
+    {
+        try
+        {
+            _ = authenticate(http);
+            if (!quota.Takes(node))
+            {
+                refusals.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
+                return Refused(NodeRateLimiter.Wait);
+            }
+
+            var answer = await link.HeartbeatAsync(node, JsonWithoutDefaults.Read<Heartbeat>(line.ToArray()), ct);
+            return answer with { Authorities = authority.Fingerprints };
+        }
+        catch (ApiProblemException unknown)
+        {
+            return Refused(unknown.Message);
+        }
+        catch (JsonException unreadable)
+        {
+            return Refused($"Invalid heartbeat: {unreadable.Message}");
+        }
+        catch (WorkerConnectionException unheard)
+        {
+            return new HeartbeatResponse(Problem: unheard.Message, IsRefused: unheard.IsRefused);
+        }
+    }
+
+    private static void Write(PipeWriter to, HeartbeatResponse answer, HeartbeatResponse told)
+    {
+        // This is nearly always the case.
+        if (answer == told)
+        {
+            to.Write(HeardLine);
+            return;
+        }
+
+        JsonWithoutDefaults.Write(to, answer with
+        {
+            Authorities = answer.Authorities == told.Authorities ? null : answer.Authorities,
+            HeartbeatEvery = answer.HeartbeatEvery == told.HeartbeatEvery ? null : answer.HeartbeatEvery,
+        });
+        to.Write("\n"u8);
+    }
+
+    private static HeartbeatResponse Refused(string reason) => new(Problem: reason, IsRefused: true);
+}

@@ -1,0 +1,142 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Nodes;
+
+/// <summary>
+/// Admits a machine to the cluster. The token determines its role, the server its identity: the same key means the same
+/// node, another key another node, whatever the hostname and machine-id. A repeated request with the same token and key
+/// gets the same answer, because the first answer may have been lost.
+/// </summary>
+internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, ClusterCertificateAuthority authority, Func<IReadOnlyList<string>> managers, TimeProvider time)
+{
+    private const int LongestName = 63;
+
+    private readonly NodeCertificateIssuer _signer = new(authority, () => store.Current.Settings.NodeCertificateLife, time);
+
+    public async Task<NodeJoinOutcome> JoinAsync(JoinRequest request, CancellationToken ct)
+    {
+        if (NodeCertificateIssuer.KeyHashOf(request.SigningRequest) is not { } key)
+            return new NodeJoinOutcome.Invalid("The certificate signing request is invalid or not signed with its own key.");
+        if (request.Hostname.Length is 0 or > LongestName || !request.Hostname.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))
+            return new NodeJoinOutcome.Invalid($"Invalid node name '{Shown(request.Hostname)}': use at most {LongestName} letters, digits, '.', '_' and '-' (set it with gantry worker --name).");
+
+        return await store.UpdateAsync(tx => Apply(tx, request, key), ct);
+    }
+
+    /// <summary>Issues a node's next certificate, for its existing key.</summary>
+    /// <returns>Null when the request is for another key, or cannot be parsed.</returns>
+    public JoinResponse? Renew(NodeId id, CertificateRenewalRequest request)
+    {
+        var state = store.Current;
+        if (state.Find(id) is not { } node || node.KeyHash is null || NodeCertificateIssuer.KeyHashOf(request.SigningRequest) != node.KeyHash)
+            return null;
+        return Answer(state, node, request.SigningRequest);
+    }
+
+    /// <summary>
+    /// Records which CA issued the node's certificate. Never goes back from the current CA to the previous one, because
+    /// of two concurrent requests the one with the older certificate may arrive last.
+    /// </summary>
+    public async Task SeenAsync(NodeId id, string issuer, CancellationToken ct)
+    {
+        if (!IsNews(store.Current))
+            return;
+        try
+        {
+            await store.UpdateAsync(
+                tx =>
+                {
+                    if (IsNews(tx.State) && tx.State.Find(id) is { } node)
+                        tx.Put(node with { Authority = issuer });
+                },
+                ct);
+        }
+        catch (StoreUnavailableException)
+        {
+            // The next request records it. A full disk on the manager is no reason to lose a node.
+        }
+
+        bool IsNews(Snapshot state) => state.Find(id) is { } node && node.Authority != issuer && (node.Authority is null || issuer == authority.Fingerprint);
+    }
+
+    internal NodeJoinOutcome Apply(Transaction tx, JoinRequest request, string key)
+    {
+        var now = time.GetUtcNow();
+        if (tx.State.Find(request.TokenId) is not { } token || !Matches(token, request.Secret))
+            return Refuse(tx, request, now, "Unknown join token: it was revoked or mistyped. Create a new one with gantry node token create.");
+        if (request.Role != token.Role)
+            return Refuse(tx, request, now, $"This join token is for a {Word(token.Role)}, but the machine wants to join as a {Word(request.Role)}.");
+
+        var known = tx.State.Nodes.FirstOrDefault(n => n.KeyHash == key);
+        var isRepeated = known?.JoinedWith == token.Id;
+        if (now >= token.ExpiresAt)
+            return Refuse(tx, request, now, $"This join token expired at {token.ExpiresAt:u}; the time on this manager is {now:u}. Create a new one with gantry node token create.");
+        if (token.UsesLeft <= 0 && !isRepeated)
+            return Refuse(tx, request, now, "This join token has already been used. Create a new one with gantry node token create; --uses N allows several machines.");
+
+        var node = known ?? new Node(
+            ids.NextNode(), tx.State.FreeNodeName(request.Hostname), NodeState.Unknown, NodeAvailability.Active,
+            request.Address, ReportedNodeProperties.Unknown, tx.State.FreeNodeIndex(), now);
+
+        // Read before the certificate is issued: if the CA is replaced in between, the node is later recorded with the new one.
+        tx.Put(node with { KeyHash = key, JoinedWith = token.Id, Address = request.Address, Authority = authority.Fingerprint });
+        if (!isRepeated)
+        {
+            tx.Put(token with { UsesLeft = token.UsesLeft - 1 });
+            var again = known is null ? "joined" : "joined again";
+            tx.AddEvent(new ClusterEvent(now, EventType.NodeJoined, $"Node {node.Name} ({request.Address}) {again} with token {token.Id.Value.Shown}.") { NodeId = node.Id });
+        }
+
+        return new NodeJoinOutcome.JoinAccepted(Answer(tx.State, node, request.SigningRequest));
+    }
+
+    private JoinResponse Answer(Snapshot state, Node node, string signingRequest) => new(
+        node.Id, node.Name, state.Settings.ClusterId.ToString(), _signer.Issue(signingRequest, node.Id), authority.CertificatePem, managers())
+    {
+        IssuedAt = time.GetUtcNow(),
+    };
+
+    private static NodeJoinOutcome.Forbidden Refuse(Transaction tx, JoinRequest request, DateTimeOffset now, string reason)
+    {
+        // Nothing is recorded for an unknown token: guessing tokens would fill the events.
+        if (tx.State.Find(request.TokenId) is not null)
+            tx.AddEvent(new ClusterEvent(now, EventType.NodeRefused, $"Rejected the join request of machine {Shown(request.Hostname)}: {reason}"));
+        return new NodeJoinOutcome.Forbidden(reason);
+    }
+
+    private static bool Matches(JoinToken token, string secret) =>
+        CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(secret)), token.SecretHash);
+
+    private static string Word(NodeRole role) => role switch
+    {
+        NodeRole.Worker => "worker",
+        NodeRole.Manager => "manager",
+        NodeRole.Unrecognized => "role that this version of Gantry does not know",
+        _ => throw new ArgumentOutOfRangeException(nameof(role), role, "No such role."),
+    };
+
+    private static string Shown(string name) => new([.. name.Take(LongestName).Where(c => !char.IsControl(c))]);
+}
+
+/// <summary>The result of a machine's request to join. A closed set: the constructor is private.</summary>
+internal abstract record NodeJoinOutcome
+{
+    private NodeJoinOutcome()
+    {
+    }
+
+    public sealed record JoinAccepted(JoinResponse Answer) : NodeJoinOutcome;
+
+    /// <summary>The token is invalid, or not valid for this request.</summary>
+    public sealed record Forbidden(string Reason) : NodeJoinOutcome;
+
+    /// <summary>The request cannot be parsed.</summary>
+    public sealed record Invalid(string Reason) : NodeJoinOutcome;
+}

@@ -1,0 +1,74 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Manager.Features.Nodes;
+
+/// <summary>Creates and revokes the tokens that let machines join.</summary>
+internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, ClusterCertificateAuthority authority, TimeProvider time)
+{
+    private const int SecretBytes = 16;
+    private const int MostUses = 1_000;
+    private static readonly TimeSpan LeastLife = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MostLife = TimeSpan.FromDays(365);
+
+    /// <returns>The token and its text for the machine; the text is never shown again.</returns>
+    public async ValueTask<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>> CreateAsync(
+        NodeRole role, TimeSpan life, int uses, JoinTokenEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
+    {
+        if (Problem(role, life, uses) is { } wrong)
+            return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(wrong);
+
+        var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
+        var now = time.GetUtcNow();
+        var token = new JoinToken(ids.NextJoinToken(), role, SHA256.HashData(Encoding.UTF8.GetBytes(secret)), now, now + life, uses, actor.Name);
+        return await store.UpdateAsync<ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>>(
+            tx =>
+            {
+                if (condition.Refuse(tx.State, id: null) is { } stale)
+                    return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.PreconditionFailed(stale);
+                ForgetOld(tx, now);
+                tx.Put(token);
+                tx.AddEvent(new ClusterEvent(now, EventType.JoinTokenCreated, $"{actor} created join token {token.Id.Value.Shown} for {uses} {(uses == 1 ? "machine" : "machines")}, valid until {token.ExpiresAt:u}.") { Actor = actor.Name, Address = actor.Address });
+                return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Succeeded((token, new EncodedJoinToken(authority.Fingerprint, token.Id, secret)));
+            },
+            dryRun,
+            ct);
+    }
+
+    public ValueTask<ObjectChangeOutcome<JoinToken>> RevokeAsync(JoinTokenId id, JoinTokenEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync<ObjectChangeOutcome<JoinToken>>(
+            tx =>
+            {
+                if (tx.State.Find(id) is not { } token)
+                    return new ObjectChangeOutcome<JoinToken>.NotFound($"Join token '{id}' not found. List join tokens with 'gantry node token ls'.");
+                if (condition.Refuse(tx.State, id) is { } stale)
+                    return new ObjectChangeOutcome<JoinToken>.PreconditionFailed(stale);
+                tx.Remove(id);
+                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.JoinTokenRevoked, $"{actor} revoked join token {id.Value.Shown}.") { Actor = actor.Name, Address = actor.Address });
+                return new ObjectChangeOutcome<JoinToken>.Succeeded(token);
+            },
+            dryRun,
+            ct);
+
+    private static string? Problem(NodeRole role, TimeSpan life, int uses)
+    {
+        if (role != NodeRole.Worker)
+            return "Machines can only join as workers: a cluster that stores its state in SQLite has a single manager.";
+        if (life < LeastLife || life > MostLife)
+            return "The lifetime of a join token must be from 1 minute to 365 days.";
+        return uses is >= 1 and <= MostUses ? null : $"A join token can be valid for 1 to {MostUses} machines.";
+    }
+
+    // A week after a token has expired, nobody needs to know any more why it does not work.
+    private static void ForgetOld(Transaction tx, DateTimeOffset now)
+    {
+        foreach (var old in tx.State.JoinTokens.Where(t => now - t.ExpiresAt > TimeSpan.FromDays(7)).ToList())
+            tx.Remove(old.Id);
+    }
+}

@@ -1,0 +1,42 @@
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Nodes;
+
+/// <summary>The API routes for join tokens.</summary>
+internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOperations joinTokens) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        routes.List("/v1/join-tokens", "Returns all join tokens, without the text that machines need to join.", _ => NodeLists.CreateJoinTokenList(api.Time));
+        routes.Answer(
+            HttpMethods.Post,
+            "/v1/join-tokens",
+            new RouteMetadata(AccessLevel.Admin, "Creates a join token. The complete token is only included in this response.") { Request = typeof(CreateJoinTokenRequest), Response = typeof(NewJoinToken) },
+            request => CreateAsync(request));
+        routes.Answer(
+            HttpMethods.Delete,
+            "/v1/join-tokens/{joinToken}",
+            new RouteMetadata(AccessLevel.Admin, "Revokes a join token. Machines that have already joined stay in the cluster.") { Response = typeof(JoinTokenItem) },
+            request => RevokeAsync(request));
+    }
+
+    private async Task<ApiResponse> CreateAsync(MutatingApiRequest request)
+    {
+        var asked = request.Read<CreateJoinTokenRequest>();
+        var (token, text) = ChangeResponseMapper.Done(await joinTokens.CreateAsync(
+            asked.Role, TimeSpan.FromSeconds(asked.LifeSeconds), asked.Uses, request.JoinTokenCondition, request.Actor, request.IsDryRun, request.Aborted));
+        var made = new NewJoinToken(JoinTokenItemMapper.Of(token, api.Time.GetUtcNow()), text.ToString(), api.Managers());
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(made, ApiJsonContext.Default.NewJoinToken));
+    }
+
+    private async Task<ApiResponse> RevokeAsync(MutatingApiRequest request)
+    {
+        var id = api.Store.Current.JoinTokenNamed(request.Http.RouteText("joinToken")).Id;
+        var token = ChangeResponseMapper.Done(await joinTokens.RevokeAsync(id, request.JoinTokenCondition, request.Actor, request.IsDryRun, request.Aborted));
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(JoinTokenItemMapper.Of(token, api.Time.GetUtcNow()), ApiJsonContext.Default.JoinTokenItem));
+    }
+}

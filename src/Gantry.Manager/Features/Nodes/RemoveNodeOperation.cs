@@ -1,0 +1,62 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Manager.Features.Nodes;
+
+/// <summary>
+/// Removes a node from the cluster. Its certificate is refused as soon as the removal is committed, since each request
+/// looks its node up; its tasks are replaced in the next round.
+/// </summary>
+internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
+{
+    private const int VolumesNamed = 5;
+
+    /// <param name="force">Remove it even if something would be lost.</param>
+    /// <param name="dryRun">Only returns the node that would be removed.</param>
+    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(NodeId id, bool force, NodeEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(tx => Apply(tx, id, force, condition, actor, time.GetUtcNow()), dryRun, ct);
+
+    internal static ObjectChangeOutcome<Node> Apply(Transaction tx, NodeId id, bool force, NodeEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    {
+        if (tx.State.Find(id) is not { } node)
+            return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
+        if (condition.Refuse(node) is { } stale)
+            return new ObjectChangeOutcome<Node>.PreconditionFailed(stale);
+        if (node is { IsManager: true, KeyHash: null })
+            return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} is the server's own worker and cannot be removed. To stop running tasks on it, drain it: gantry node drain {node.Name}");
+        if (!force && WouldLose(tx.State, node) is { } loss)
+            return new ObjectChangeOutcome<Node>.Rejected(loss);
+
+        tx.Remove(id);
+        tx.Remove(StoredObjectKey.OfImages(id));
+        var tasks = tx.Base.HoldingOn(id);
+        var rest = tasks == 0 ? "" : $" Its {(tasks == 1 ? "task is" : $"{tasks} tasks are")} replaced on other nodes.";
+        tx.AddEvent(new ClusterEvent(now, EventType.NodeRemoved, $"{actor} removed node {node.Name}.{rest}") { NodeId = id, Actor = actor.Name, Address = actor.Address });
+        return new ObjectChangeOutcome<Node>.Succeeded(node);
+    }
+
+    /// <returns>What would be lost, and how to proceed; null when nothing would be.</returns>
+    private static string? WouldLose(Snapshot state, Node node)
+    {
+        var tasks = state.HoldingOn(node.Id);
+        var isIdle = tasks == 0 && (node.Availability == NodeAvailability.Drain || node.State == NodeState.Unknown);
+        if (node.State == NodeState.Down || isIdle)
+            return DataOf(state, node);
+        return node.Availability == NodeAvailability.Drain
+            ? $"Node {node.Name} is drained but still has {(tasks == 1 ? "a task" : $"{tasks} tasks")}. Run 'gantry node drain {node.Name}' to see which tasks are left and why. Use --force to remove the node anyway; its tasks are then replaced on other nodes."
+            : $"Node {node.Name} is not down and may still run tasks. Drain it first with 'gantry node drain {node.Name}'. Use --force to remove it anyway; its tasks are then replaced on other nodes.";
+    }
+
+    private static string? DataOf(Snapshot state, Node node)
+    {
+        var volumes = state.Volumes.Where(v => !v.IsRemoved && v.FindHome(node.Id) is { } home && (home.Slots.Count > 0 || v.Homes.Count == 1)).Select(v => v.Name).ToList();
+        if (volumes.Count == 0)
+            return null;
+        var (noun, them) = volumes.Count == 1 ? ("volume", "it") : ("volumes", "them");
+        var more = volumes.Count > VolumesNamed ? $" and {volumes.Count - VolumesNamed} more" : "";
+        return $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(VolumesNamed))}{more}: after the removal, services that use {them} wait until you restore a backup or reset {them}. Move the data first with 'gantry volume move', or retry with --force.";
+    }
+}

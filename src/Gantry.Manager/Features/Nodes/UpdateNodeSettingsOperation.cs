@@ -1,0 +1,70 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Manager.Features.Nodes;
+
+/// <summary>Changes a node's settings: whether it accepts tasks, and its labels.</summary>
+internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider time)
+{
+    private const int MostLabels = 100;
+    private const int LongestLabel = 256;
+
+    /// <param name="dryRun">Only returns the node as it would be.</param>
+    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(NodeId id, NodeUpdateRequest request, NodeEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(tx => Apply(tx, id, request, condition, actor, time.GetUtcNow()), dryRun, ct);
+
+    internal static ObjectChangeOutcome<Node> Apply(Transaction tx, NodeId id, NodeUpdateRequest request, NodeEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    {
+        if (tx.State.Find(id) is not { } node)
+            return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
+        if (condition.Refuse(node) is { } stale)
+            return new ObjectChangeOutcome<Node>.PreconditionFailed(stale);
+        if (FindAvailabilityProblem(tx.State, node, request, now) is { } problem)
+            return new ObjectChangeOutcome<Node>.Rejected(problem);
+
+        var labels = Labels(node, request);
+        if (labels.Count > MostLabels || labels.Any(l => l.Key.Length is 0 or > LongestLabel || l.Value.Length > LongestLabel))
+            return new ObjectChangeOutcome<Node>.Rejected($"A node can have at most {MostLabels} labels, with names and values of at most {LongestLabel} characters and no empty names.");
+
+        var next = node with { Availability = request.Availability ?? node.Availability };
+        if (!labels.SequenceEqual(node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal)))
+            next = next with { Labels = labels };
+        if (next == node)
+            return new ObjectChangeOutcome<Node>.Succeeded(node);
+
+        tx.Put(next);
+        var text = next.Availability == node.Availability
+            ? $"{actor} changed the labels of node {node.Name}."
+            : $"{actor} set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}.";
+        tx.AddEvent(new ClusterEvent(now, EventType.NodeUpdated, text) { NodeId = id, Actor = actor.Name, Address = actor.Address });
+        return new ObjectChangeOutcome<Node>.Succeeded(next);
+    }
+
+    private static string? FindAvailabilityProblem(Snapshot state, Node node, NodeUpdateRequest request, DateTimeOffset now)
+    {
+        if (request.Availability is NodeAvailability.Unrecognized)
+            return "The availability must be active, pause or drain.";
+
+        // On a node that is down, the services have stopped anyway.
+        var stopsTasks = request is { Availability: NodeAvailability.Drain, Force: false } && node is { Availability: not NodeAvailability.Drain, State: not NodeState.Down };
+        return stopsTasks && DrainPlanBuilder.FindVolumes(state, node, now) is { Count: > 0 } volumes
+            ? $"Draining {node.Name} would stop services that cannot run elsewhere without their data. {string.Join(' ', volumes.Select(v => v.Describe()))} "
+                + $"Move the volumes with 'gantry node drain {node.Name} --move-volumes', or stop these services with 'gantry node drain {node.Name} --force'."
+            : null;
+    }
+
+    private static SortedDictionary<string, string> Labels(Node node, NodeUpdateRequest request)
+    {
+        var labels = new SortedDictionary<string, string>(node.Labels.ToDictionary(), StringComparer.Ordinal);
+        foreach (var name in request.LabelRemove ?? [])
+            labels.Remove(name);
+        foreach (var (name, value) in request.LabelAdd ?? new Dictionary<string, string>())
+            labels[name] = value;
+        return labels;
+    }
+}

@@ -1,0 +1,191 @@
+using System.Buffers;
+using System.Globalization;
+using System.Net.Mime;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Ids;
+using Gantry.Model.Secrets;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace Gantry.Manager.Features.Nodes;
+
+/// <summary>
+/// Serves the worker link over HTTPS. Workers connect to the manager; every route has the node in its URL, which must
+/// match the node in the worker's certificate.
+/// </summary>
+internal sealed class WorkerApiRoutes(
+    IManagerClient link, JoinNodeOperation admission, ClusterCertificateAuthority authority, StateStore store, HeartbeatEndpoint pulses, DeniedNodeRequestRecorder refusals, NodeRateLimiter quota)
+{
+    private const string Own = "/v1/link/{node}";
+    private static readonly byte[] NewLine = "\n"u8.ToArray();
+
+    public void Map(ApiRouteTable routes)
+    {
+        routes.Link(HttpMethods.Get, "/v1/link/authority", AccessLevel.Public, "Returns the CA certificates of the cluster, starting with the one that signs. A joining machine checks them against its join token before it sends anything.", (http, ct) =>
+        {
+            http.Response.ContentType = MediaTypeNames.Text.Plain;
+            http.Response.Headers[ClusterIdHeader.Cluster] = store.Current.Settings.ClusterId.ToString();
+            return http.Response.WriteAsync(authority.CertificatePem, ct);
+        });
+        routes.Link(HttpMethods.Post, "/v1/link/join", AccessLevel.Public, "Joins a machine to the cluster with a join token.", JoinAsync);
+        OfNode(routes, HttpMethods.Post, "renew", "Renews the node's certificate.", RenewAsync);
+        OfNode(routes, HttpMethods.Post, "hello", "Opens a session.", async (http, _, ct) =>
+            await AnswerAsync(http, await link.HelloAsync(await OwnAsync<WorkerHello>(http, hello => hello.NodeId, ct), ct), ct));
+        OfNode(routes, HttpMethods.Get, "assignments", "Streams the tasks that the node should run: first the full set, then each change.", SendAsync);
+        OfNode(routes, HttpMethods.Post, "reports", "Reports the status of the node's tasks.", async (http, _, ct) =>
+        {
+            var report = await OwnAsync<TaskStatusReport>(http, report => report.NodeId, ct);
+            refusals.RecordForeignTasks(report);
+            await DoneAsync(http, link.ReportAsync(report, ct));
+        });
+        OfNode(routes, HttpMethods.Post, "pulse", "Streams heartbeats, one per line. The response has one line for each heartbeat, with the accepted CAs if they have changed.", async (http, node, ct) =>
+        {
+            await BeginBothWaysAsync(http, ct);
+            await pulses.AnswerAsync(http, node, ct);
+        });
+        OfNode(routes, HttpMethods.Post, "tell", "Reports the node's hardware, Docker version and resource usage.", async (http, _, ct) =>
+            await DoneAsync(http, link.ReportAsync(await OwnAsync<NodeReport>(http, report => report.NodeId, ct), ct)));
+        OfNode(routes, HttpMethods.Get, "logins/{host}", "Returns the registry login for one image pull.", LoginAsync);
+        OfNode(routes, HttpMethods.Get, "files/{kind}/{name}/{version}", "Returns a version of a secret or config for a task.", (http, node, ct) => SecretAsync(http, node, expands: true, ct));
+        OfNode(routes, HttpMethods.Get, "secrets/{kind}/{name}/{version}", "Returns the value of one version of a secret or config. Only workers of older releases use it; they do not support templates.", (http, node, ct) => SecretAsync(http, node, expands: false, ct));
+        OfNode(routes, HttpMethods.Post, "streams/{id}", "Opens a bidirectional stream that the manager has requested.", async (http, node, ct) =>
+            await JoinAsync(http, await link.OpenStreamAsync(node, http.RouteText("id"), ct), ct));
+        OfNode(routes, HttpMethods.Post, "images", "Opens a bidirectional stream through which the node receives an image from another node.", async (http, node, ct) =>
+            await JoinAsync(http, await link.OpenImageStreamAsync(node, ct), ct));
+    }
+
+    private void OfNode(ApiRouteTable routes, string method, string name, string summary, Func<HttpContext, NodeId, CancellationToken, Task> answer) =>
+        routes.Link(method, $"{Own}/{name}", AccessLevel.Node, summary, async (http, ct) =>
+        {
+            var caller = http.Caller;
+            var node = caller.Node ?? throw new InvalidOperationException("The caller of a worker route is not a node.");
+            if (!quota.Takes(node))
+            {
+                refusals.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
+                http.Response.Headers.RetryAfter = "1";
+                throw ApiProblemFactory.TooManyRequests(NodeRateLimiter.Wait);
+            }
+
+            if (caller.Authority is { } authority)
+                await admission.SeenAsync(node, authority, ct);
+            try
+            {
+                await answer(http, node, ct);
+            }
+            catch (WorkerConnectionException refused) when (refused.IsRefused && !http.Response.HasStarted)
+            {
+                if (!refused.IsOnRecord)
+                    refusals.Record(node, name, refused.Message);
+                throw ApiProblemFactory.Forbidden(refused.Message);
+            }
+        });
+
+    private async Task JoinAsync(HttpContext http, CancellationToken ct)
+    {
+        var answer = await admission.JoinAsync(await ReadAsync<JoinRequest>(http, ct), ct) switch
+        {
+            NodeJoinOutcome.JoinAccepted admitted => admitted.Answer,
+            NodeJoinOutcome.Forbidden forbidden => throw ApiProblemFactory.Forbidden(forbidden.Reason),
+            NodeJoinOutcome.Invalid invalid => throw ApiProblemFactory.InvalidRequest(invalid.Reason),
+            var other => throw new InvalidOperationException($"Unexpected result of the join request: {other}."),
+        };
+        await AnswerAsync(http, answer, ct);
+    }
+
+    private async Task RenewAsync(HttpContext http, NodeId node, CancellationToken ct) =>
+        await AnswerAsync(http, admission.Renew(node, await ReadAsync<CertificateRenewalRequest>(http, ct)) ?? throw Refused(node), ct);
+
+    private ApiProblemException Refused(NodeId node)
+    {
+        refusals.Record(node, "renew", "The node requested a certificate for a different key.");
+        return ApiProblemFactory.Forbidden($"Node {node} requested a certificate for a different key. To use a new key, join the machine as a new node with a join token.");
+    }
+
+    private async Task SendAsync(HttpContext http, NodeId node, CancellationToken ct)
+    {
+        http.Response.ContentType = "application/x-ndjson";
+        await foreach (var message in link.ReceiveAsync(node, ct))
+        {
+            JsonWithoutDefaults.Write(http.Response.BodyWriter, message);
+            http.Response.BodyWriter.Write(NewLine);
+            await http.Response.BodyWriter.FlushAsync(ct);
+        }
+    }
+
+    private async Task LoginAsync(HttpContext http, NodeId node, CancellationToken ct)
+    {
+        if (await link.LoginForAsync(node, http.RouteText("host"), ct) is { } login)
+            await AnswerAsync(http, login, ct);
+        else
+            http.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    private async Task SecretAsync(HttpContext http, NodeId node, bool expands, CancellationToken ct)
+    {
+        if (!Enum.TryParse<SecretKind>(http.RouteText("kind"), out var kind) || !int.TryParse(http.RouteText("version"), CultureInfo.InvariantCulture, out var version))
+            throw ApiProblemFactory.InvalidRequest("The path must contain a valid kind and a version number.");
+
+        if (!expands && SecretConsumerFinder.IsTemplateOn(store.Current, node, kind, http.RouteText("name"), version))
+            throw ApiProblemFactory.Conflict($"The {SecretKindNames.Of(kind)} {http.RouteText("name")} is a template, which needs a newer version of Gantry on this node. Upgrade Gantry on the node.");
+        if (await link.SecretForAsync(node, kind, http.RouteText("name"), version, ct) is { } value)
+            await AnswerAsync(http, value, ct);
+        else
+            http.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    private static async Task JoinAsync(HttpContext http, Stream other, CancellationToken ct)
+    {
+        await using var closing = other;
+        await BeginBothWaysAsync(http, ct);
+        await DuplexStream.JoinAsync(new DuplexStream(http.Request.Body, http.Response.Body), other, ct);
+    }
+
+    private static async Task BeginBothWaysAsync(HttpContext http, CancellationToken ct)
+    {
+        if (http.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
+            rate.MinDataRate = null;
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
+            size.MaxRequestBodySize = null;
+
+        // Send only the headers: the worker starts writing when it receives them, and the reader of a log sends nothing
+        // that would flush them.
+        await http.Response.StartAsync(ct);
+        await http.Response.Body.FlushAsync(ct);
+    }
+
+    /// <summary>Reads the body, and verifies that it concerns the node that sent it.</summary>
+    private static async Task<T> OwnAsync<T>(HttpContext http, Func<T, NodeId> nodeOf, CancellationToken ct)
+    {
+        var body = await ReadAsync<T>(http, ct);
+        var node = http.Caller.Node;
+        if (nodeOf(body) == node)
+            return body;
+        throw new WorkerConnectionException($"Node {node} sent a request for node {nodeOf(body)}.") { IsRefused = true };
+    }
+
+    // Unknown members are ignored: the worker may be newer.
+    private static async Task<T> ReadAsync<T>(HttpContext http, CancellationToken ct)
+    {
+        using var body = new MemoryStream();
+        await http.Request.Body.CopyToAsync(body, ct);
+        return JsonWithoutDefaults.Read<T>(body.GetBuffer().AsSpan(0, (int)body.Length));
+    }
+
+    private static Task AnswerAsync<T>(HttpContext http, T answer, CancellationToken ct)
+    {
+        http.Response.ContentType = MediaTypeNames.Application.Json;
+        return http.Response.Body.WriteAsync(JsonWithoutDefaults.WriteBytes(answer), ct).AsTask();
+    }
+
+    private static async Task DoneAsync(HttpContext http, Task done)
+    {
+        await done;
+        http.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+}

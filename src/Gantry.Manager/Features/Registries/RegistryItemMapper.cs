@@ -1,0 +1,11 @@
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+
+namespace Gantry.Manager.Features.Registries;
+
+/// <summary>Converts registry logins to their API representation. Pure.</summary>
+internal static class RegistryItemMapper
+{
+    public static IEnumerable<RegistryItem> GetAll(Snapshot state) =>
+        state.Registries.Select(r => new RegistryItem(r.Host, r.Username, r.UpdatedAt));
+}

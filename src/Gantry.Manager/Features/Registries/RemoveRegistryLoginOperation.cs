@@ -1,0 +1,26 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Registries;
+
+namespace Gantry.Manager.Features.Registries;
+
+/// <summary>Deletes the login of a registry. Images that are already present keep running.</summary>
+internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvider time)
+{
+    /// <param name="dryRun">Only returns the login that would be removed.</param>
+    public ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(string host, RegistryLoginEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(tx => Apply(tx, host, condition, actor, time.GetUtcNow()), dryRun, ct);
+
+    internal static ObjectChangeOutcome<StoredRegistryLogin> Apply(Transaction tx, string host, RegistryLoginEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    {
+        if (tx.State.FindRegistry(host) is not { } registry)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.NotFound($"No login for registry '{host}' found. List logins with 'gantry registry ls'.");
+        if (condition.Refuse(tx.State, host) is { } stale)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(stale);
+
+        tx.Remove(registry);
+        tx.AddEvent(new ClusterEvent(now, EventType.RegistryRemoved, $"{actor} removed the login for registry {host}.") { Actor = actor.Name, Address = actor.Address });
+        return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
+    }
+}

@@ -1,0 +1,70 @@
+using System.Text;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Registries;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Registries;
+
+/// <summary>Tests a registry login on a node and stores it, encrypted, for pulls.</summary>
+internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCipher secrets, WorkerStreamOpener streams, TimeProvider time)
+{
+    private const int LongestAnswer = 4_096;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <param name="dryRun">Validates the request and returns what would be stored, without testing the login.</param>
+    /// <exception cref="WorkerConnectionException">No worker is available to test the login.</exception>
+    public async ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
+        RegistryLogin login, RegistryLoginEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
+    {
+        if (HostProblem(login.Host) is { } unusable)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.Rejected(unusable);
+        if (condition.Refuse(store.Current, login.Host) is { } stale)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(stale);
+        if (dryRun)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow()));
+        if (await TryAsync(login, ct) is { } refusal)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.LoginFailed($"Registry {login.Host} rejected the login of {login.Username}: {refusal}");
+
+        var registry = new StoredRegistryLogin(login.Host, login.Username, secrets.Seal(JsonWithoutDefaults.WriteBytes(login)), time.GetUtcNow());
+        return await store.UpdateAsync(tx => Apply(tx, registry, condition, actor), ct);
+    }
+
+    internal static string? HostProblem(string host) =>
+        host.Length is > 0 and < 256 && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or ':' or '[' or ']')
+            ? null
+            : $"'{host}' is not a valid registry host: use a form such as ghcr.io or localhost:5000, without a path.";
+
+    // Testing the login takes seconds: another change may have been committed meanwhile.
+    private static ObjectChangeOutcome<StoredRegistryLogin> Apply(Transaction tx, StoredRegistryLogin registry, RegistryLoginEtagPrecondition condition, Actor actor)
+    {
+        if (condition.Refuse(tx.State, registry.Host) is { } stale)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(stale);
+        tx.Put(registry);
+        tx.AddEvent(new ClusterEvent(registry.UpdatedAt, EventType.RegistryLogin, $"{actor} logged in to registry {registry.Host} as {registry.Username}.") { Actor = actor.Name, Address = actor.Address });
+        return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
+    }
+
+    /// <returns>Why the login does not work; null when it does.</returns>
+    private async Task<string?> TryAsync(RegistryLogin login, CancellationToken ct)
+    {
+        if (await WorkerStreamOpener.FirstReachableAsync(store, time, ct) is not { } node)
+            throw new WorkerConnectionException("No node is ready, so the login cannot be checked. Run 'gantry node ls' to see why.");
+
+        using var patience = new CancellationTokenSource(Patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        try
+        {
+            var answer = await streams.ReadAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.TryLogin) { Login = login }, LongestAnswer, either.Token);
+            var text = Encoding.UTF8.GetString(answer.Span).Trim();
+            return text.Length == 0 ? null : text;
+        }
+        catch (OperationCanceledException) when (patience.IsCancellationRequested && !ct.IsCancellationRequested)
+        {
+            throw new WorkerConnectionException($"Node {node.Name} did not check the login within {Patience.TotalSeconds:0} s.");
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Secrets;
+
+namespace Gantry.Manager.Features.Secrets;
+
+/// <summary>Deletes a secret or config with all its versions. Refused while a service uses it.</summary>
+internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
+{
+    /// <param name="dryRun">Only returns what would be removed.</param>
+    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(SecretKind kind, string name, SecretEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(tx => Apply(tx, kind, name, condition, actor, time.GetUtcNow()), dryRun, ct);
+
+    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(Transaction tx, SecretKind kind, string name, SecretEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    {
+        var word = SecretKindNames.Of(kind);
+        if (tx.State.FindSecret(kind, name) is not { } newest)
+            return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.NotFound(kind, name));
+        if (condition.Refuse(kind, name, newest) is { } stale)
+            return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(stale);
+        var users = tx.State.FindDeclaredServices(service => service.Container.GrantsOf(kind).Any(grant => grant.Source == name)
+            || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name)));
+        if (users.Count > 0)
+            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected($"The {word} {name} is used by {string.Join(", ", users)}. Remove it from the compose files of these services and deploy them first.");
+
+        foreach (var version in tx.State.VersionsOf(kind, name).ToList())
+            tx.Remove(version);
+        tx.AddEvent(new ClusterEvent(now, EventType.SecretRemoved, $"{actor} removed {word} {name}.") { Actor = actor.Name, Address = actor.Address });
+        return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
+    }
+}

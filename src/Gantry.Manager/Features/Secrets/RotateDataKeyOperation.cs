@@ -1,0 +1,65 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Secrets;
+
+/// <summary>
+/// Replaces the data key and encrypts everything in the store again. Whenever it is interrupted, both keys are kept, and
+/// the next start or rotation completes it. No other change may run at the same time: a value that it encrypted with the
+/// old key would be lost.
+/// </summary>
+internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher box, TimeProvider time)
+{
+    /// <param name="dryRun">Only returns what would be encrypted again.</param>
+    public async ValueTask<ObjectChangeOutcome<ReencryptionResult>> RunAsync(ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
+    {
+        var state = store.Current;
+        if (condition.Refuse(state) is { } stale)
+            return new ObjectChangeOutcome<ReencryptionResult>.PreconditionFailed(stale);
+        var rotation = new ReencryptionResult(state.EncryptedObjects.Count(o => o is not StackRevision), state.Stacks.Sum(s => state.RevisionsOf(s.Name).Count()));
+        if (dryRun)
+            return new ObjectChangeOutcome<ReencryptionResult>.Succeeded(rotation);
+
+        ct.ThrowIfCancellationRequested();
+        box.AddKey();
+
+        // Not cancelled with the request: it would only leave the rest for later.
+        await FinishAsync(CancellationToken.None);
+        await store.UpdateAsync(
+            tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.SecretKeyRotated, $"{actor} rotated the data key: all encrypted values now use a new key.") { Actor = actor.Name, Address = actor.Address }),
+            CancellationToken.None);
+        return new ObjectChangeOutcome<ReencryptionResult>.Succeeded(rotation);
+    }
+
+    /// <summary>Completes a rotation that was interrupted. Does nothing when there is none.</summary>
+    public async Task FinishAsync(CancellationToken ct)
+    {
+        if (!box.HasOldKeys)
+            return;
+        while (await store.UpdateAsync(Renew, ct))
+        {
+            // A store with many large values needs several transactions.
+        }
+
+        box.DropOldKeys();
+    }
+
+    /// <returns>True when there is more to do.</returns>
+    private bool Renew(Transaction tx)
+    {
+        // What no key can decrypt is reported by the health check, and must not keep the old keys in use.
+        foreach (var stored in tx.Base.EncryptedObjects.Where(o => !box.IsCurrent(o.Ciphertext) && box.CanOpen(o.Ciphertext)))
+        {
+            if (tx.IsFull)
+                return true;
+            var value = box.Open(stored.Ciphertext);
+            tx.Put(stored.WithCiphertext(box.Seal(value), box.Fingerprint(value)));
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,45 @@
+using Gantry.Manager.Features.Tasks;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Ids;
+using Gantry.Model.Secrets;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Features.Secrets;
+
+/// <summary>Converts the versions of secrets and configs, and their uses, to their API representation. Pure.</summary>
+internal static class SecretItemMapper
+{
+    /// <returns>Newest first.</returns>
+    public static IEnumerable<SecretVersionItem> Versions(Snapshot state, SecretKind kind, string name)
+    {
+        var users = SecretConsumerFinder.UsesOf(state, kind, name).ToLookup(u => u.Version, u => u.Service.FullName);
+        var current = state.FindSecret(kind, name)?.Version;
+        return state.VersionsOf(kind, name).Reverse()
+            .Select(v => new SecretVersionItem(v.Version, v.Version == current, v.CreatedAt, v.CreatedBy, [.. users[v.Version].Distinct()]) { RestoredVersion = v.RestoredVersion });
+    }
+
+    /// <returns>The running deployments that were begun with this version. Jobs get it at their next run.</returns>
+    public static IEnumerable<SecretRestart> FindRestarts(Snapshot state, StoredSecretVersion version) =>
+        from service in SecretConsumerFinder.Of(state, version.Kind, version.Name)
+        where !service.Spec.Mode.IsJob && service.WantedReplicas > 0
+        from deployment in state.DeploymentsOf(service.Stack)
+        where deployment.Service == service.Name && deployment.CreatedAt == version.CreatedAt && deployment.State == DeploymentState.Running
+        select new SecretRestart(service.FullName, deployment.Id);
+
+    public static IEnumerable<SecretConsumerItem> Uses(Snapshot state, SecretKind kind, string name) =>
+        SecretConsumerFinder.UsesOf(state, kind, name).Select(u => Of(state, u));
+
+    /// <param name="key">As in <see cref="SecretConsumerItem.Key"/>.</param>
+    public static SecretConsumerItem? Use(Snapshot state, SecretKind kind, string name, string key) => state.Find(ServiceId.Parse(key.Split('/')[0])) is { } service
+        ? SecretConsumerFinder.UsesIn(state, service, kind, name).Select(u => Of(state, u)).FirstOrDefault(u => u.Key == key)
+        : null;
+
+    private static SecretConsumerItem Of(Snapshot state, (Service Service, ServiceTask? Task, int Version) use)
+    {
+        var task = use.Task is { } found ? TaskItemMapper.Of(state, found) : null;
+        return new SecretConsumerItem(use.Service.Id, use.Service.FullName, use.Version, task?.Id, task?.Name, task?.Node, task?.State);
+    }
+}

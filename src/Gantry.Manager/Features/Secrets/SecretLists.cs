@@ -1,0 +1,61 @@
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Secrets;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Features.Secrets;
+
+/// <summary>Defines the watchable lists for secrets and configs, and the changes that affect them.</summary>
+internal static class SecretLists
+{
+    public static WatchableList<SecretItem> Create(SecretKind kind) => new(
+        state => state.Secrets.Where(s => s.Kind == kind).Select(s => s.Name).Distinct().Order(StringComparer.Ordinal).Select(name => ToItem(state, state.FindSecret(kind, name)!)),
+        item => item.Name,
+        (state, name) => state.FindSecret(kind, name) is { } newest ? ToItem(state, newest) : null,
+        (state, change) => change switch
+        {
+            ObjectChange.Of<StoredSecretVersion> { Latest: var secret } when secret.Kind == kind => [secret.Name],
+            ObjectChange.Of<Service> { Latest: var service } => service.Container.GrantsOf(kind).Select(g => g.Source),
+            _ => [],
+        },
+        ApiJsonContext.Default.ListResponseSecretItem,
+        ApiJsonContext.Default.WatchEventSecretItem)
+    {
+        PartFor = (_, item, caller) => caller.MaySee(item.Stack) ? item : null,
+    };
+
+    public static SecretItem ToItem(Snapshot state, StoredSecretVersion secret) =>
+        new(secret.Name, secret.Version, secret.Stack, secret.CreatedAt, secret.CreatedBy, [.. SecretConsumerFinder.Of(state, secret.Kind, secret.Name).Select(s => s.FullName)])
+        {
+            RestoredVersion = secret.RestoredVersion,
+            Labels = secret.Labels,
+        };
+
+    public static WatchableList<SecretVersionItem> CreateVersionList(SecretKind kind, string name) => new(
+        state => SecretItemMapper.Versions(state, kind, name),
+        item => $"{item.Version}",
+        (state, version) => SecretItemMapper.Versions(state, kind, name).FirstOrDefault(v => $"{v.Version}" == version),
+        (state, change) => change switch
+        {
+            ObjectChange.Of<StoredSecretVersion> { Latest: var secret } when secret.Kind == kind && secret.Name == name => state.VersionsOf(kind, name).Append(secret).Select(v => $"{v.Version}").Distinct(),
+            ObjectChange.Of<Service> or ObjectChange.Of<ServiceTask> => state.VersionsOf(kind, name).Select(v => $"{v.Version}"),
+            _ => [],
+        },
+        ApiJsonContext.Default.ListResponseSecretVersionItem,
+        ApiJsonContext.Default.WatchEventSecretVersionItem);
+
+    public static WatchableList<SecretConsumerItem> CreateConsumerList(SecretKind kind, string name) => new(
+        state => SecretItemMapper.Uses(state, kind, name),
+        use => use.Key,
+        (state, key) => SecretItemMapper.Use(state, kind, name, key),
+        (_, change) => change switch
+        {
+            ObjectChange.Of<Service> { Latest: var service } => [SecretConsumerItem.KeyOf(service.Id, task: null)],
+            ObjectChange.Of<ServiceTask> { Latest: var task } => [SecretConsumerItem.KeyOf(task.ServiceId, task.Id), SecretConsumerItem.KeyOf(task.ServiceId, task: null)],
+            _ => [],
+        },
+        ApiJsonContext.Default.ListResponseSecretConsumerItem,
+        ApiJsonContext.Default.WatchEventSecretConsumerItem);
+}

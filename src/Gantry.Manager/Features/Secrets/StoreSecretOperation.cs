@@ -1,0 +1,75 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Services;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Secrets;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Features.Secrets;
+
+/// <summary>Stores a new version of a secret or config, and updates the services that use it.</summary>
+internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher box, IdGenerator ids, TimeProvider time)
+{
+    /// <param name="dryRun">Only returns the version that would be stored.</param>
+    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(SecretKind kind, string name, byte[] value, SecretEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+    {
+        var draft = new ComposeBundleSecretReader(box).Draft(kind, name, value);
+        var problem = ComposeBundleSecretReader.TooLarge(kind, name, value);
+        return store.UpdateAsync(
+            tx => problem is not null
+                ? new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem)
+                : Forbidden(tx.State, kind, name, caller) ?? Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), box, draft, condition),
+            dryRun,
+            ct);
+    }
+
+    /// <summary>A config may be a script, or decide what a program does: like the environment, see <see cref="UpdateServiceOperation"/>.</summary>
+    internal static ObjectChangeOutcome<StoredSecretVersion>? Forbidden(Snapshot state, SecretKind kind, string name, Caller caller) =>
+        caller.RefuseUse(SecretConsumerFinder.Of(state, kind, name).SelectMany(s => StackHostPrivilegeDetector.Of(state, s))) is { } forbidden
+            ? new ObjectChangeOutcome<StoredSecretVersion>.Forbidden(forbidden.Reason)
+            : null;
+
+    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(ChangeContext context, DataKeyCipher box, EncryptedSecretValue draft, SecretEtagPrecondition condition)
+    {
+        var known = context.Tx.State.FindSecret(draft.Kind, draft.Name);
+        if (condition.Refuse(draft.Kind, draft.Name, known) is { } stale)
+            return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(stale);
+        if (SecretTemplateChecks.Problem(context.Tx.State, box, draft) is { } problem)
+            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem);
+        var newest = Store(context, known, draft);
+        if (newest.Version != known?.Version)
+            context.RecordEvent(EventType.SecretSet, $"{context.Actor} set {SecretKindNames.Of(draft.Kind)} {draft.Name} to version {newest.Version}.");
+        return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
+    }
+
+    /// <summary>Stores the value as a new version, unless the newest one has it already, and gives it to the services.</summary>
+    /// <param name="known">The newest version so far; null when there is none.</param>
+    /// <returns>The newest version.</returns>
+    internal static StoredSecretVersion Store(ChangeContext context, StoredSecretVersion? known, EncryptedSecretValue draft)
+    {
+        SecretVersionSelector.Put(context, known?.Stack, [draft]);
+        var newest = context.Tx.State.FindSecret(draft.Kind, draft.Name)!;
+        if (newest.Version == known?.Version)
+            return newest;
+        foreach (var service in SecretConsumerFinder.Of(context.Tx.State, draft.Kind, draft.Name).ToList())
+        {
+            var next = service with { FileSpec = service.FileSpec with { Container = With(service.FileSpec.Container, newest) }, UpdatedAt = context.Now };
+            context.Tx.PutRevised(next, context.Now);
+            context.Begin(DeploymentTrigger.Update, service);
+        }
+
+        return newest;
+    }
+
+    private static ContainerSpec With(ContainerSpec container, StoredSecretVersion newest)
+    {
+        return newest.Kind == SecretKind.Config
+            ? container with { Configs = Updated(container.Configs) }
+            : container with { Secrets = Updated(container.Secrets) };
+
+        IReadOnlyList<SecretOrConfigMount> Updated(IReadOnlyList<SecretOrConfigMount> grants) => [.. grants.Select(g => g.Source == newest.Name ? g with { Version = newest.Version } : g)];
+    }
+}

@@ -1,0 +1,47 @@
+using System.Security.Cryptography;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+
+namespace Gantry.Manager.Features.Secrets;
+
+/// <summary>Unlocks the secrets of a server that was started without their passphrase.</summary>
+internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher box, EncryptionKeyStore keys, TimeProvider time)
+{
+    /// <summary>Safe to repeat: does nothing when there is no passphrase.</summary>
+    /// <param name="dryRun">Only checks the passphrase.</param>
+    public async ValueTask<ObjectChangeOutcome<SecretsLockStatus>> RunAsync(UnlockSecretsRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun)
+    {
+        if (condition.Refuse(store.Current) is { } stale)
+            return new ObjectChangeOutcome<SecretsLockStatus>.PreconditionFailed(stale);
+        if (!keys.HasPassphrase)
+            return Done();
+        if (keys.FindBox(request.Passphrase) is not { } opened)
+            return new ObjectChangeOutcome<SecretsLockStatus>.Rejected("Wrong passphrase. Nothing was changed.");
+        try
+        {
+            DecryptionCheck.ThrowIfWrongKeys(store.Current, opened, keys);
+        }
+        catch (CryptographicException foreign)
+        {
+            return new ObjectChangeOutcome<SecretsLockStatus>.Rejected(foreign.Message);
+        }
+
+        var changes = box.IsLocked || request.Remove;
+        if (dryRun || !changes)
+            return Done();
+
+        if (box.IsLocked)
+            box.Unlock(opened);
+        await new RotateDataKeyOperation(store, box, time).FinishAsync(CancellationToken.None);
+        if (request.Remove)
+            keys.RemovePassphrase(box);
+        var what = request.Remove ? "removed the passphrase of the secrets" : "unlocked the secrets";
+        await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {what}.") { Actor = actor.Name, Address = actor.Address }), CancellationToken.None);
+        return Done();
+    }
+
+    private ObjectChangeOutcome<SecretsLockStatus>.Succeeded Done() => new(new SecretsLockStatus(box.IsLocked, keys.HasPassphrase));
+}

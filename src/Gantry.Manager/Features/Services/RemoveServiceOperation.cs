@@ -1,0 +1,20 @@
+using Gantry.Manager.Operations;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Features.Services;
+
+/// <summary>Removes one service; the next deploy of a file that names it brings it back.</summary>
+internal sealed class RemoveServiceOperation(ControlOperationExecutor run)
+{
+    public ValueTask<StackChangeReport> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        run.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
+
+    internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition) =>
+        context.OnService(id, condition, service =>
+        {
+            context.Tx.Put(service with { IsRemoved = true, UpdatedAt = context.Now });
+            return context.MadeOf(service, DeploymentTrigger.Remove, EventType.ServiceRemoving, $"removed {service.FullName}");
+        });
+}

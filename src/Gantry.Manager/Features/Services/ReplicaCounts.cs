@@ -1,0 +1,51 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Features.Services;
+
+/// <summary>How many tasks a service should have, and how many it has. A slot that several tasks hold counts once.</summary>
+/// <param name="Wanted">Without completed slots.</param>
+/// <param name="Running">Without lost tasks: another one is to run in their slot.</param>
+/// <param name="Completed">Slots whose task finished successfully.</param>
+/// <param name="CrashLooping">Tasks that restart again and again.</param>
+internal readonly record struct ReplicaCounts(int Wanted, int Running, int InService, int Completed, int CrashLooping)
+{
+    public static ReplicaCounts Of(Snapshot state, Service service)
+    {
+        var crashLooping = 0;
+        var isJob = service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
+        var running = new HashSet<(int, NodeId?)>();
+        var inService = new HashSet<(int, NodeId?)>();
+        var live = new HashSet<(int, NodeId?)>();
+        var complete = new HashSet<(int, NodeId?)>();
+        foreach (var task in state.TasksOf(service.Id))
+        {
+            var slot = (task.Slot, task.Slot > 0 ? null : task.NodeId);
+            if (task is { State: TaskState.Running, IsLost: false })
+                running.Add(slot);
+            if (task.IsInService)
+                inService.Add(slot);
+            if (task.IsLive)
+            {
+                live.Add(slot);
+                crashLooping += task.IsCrashLooping ? 1 : 0;
+            }
+            else if (isJob && task.HasCompleted && task.Revision == service.Revision)
+            {
+                complete.Add(slot);
+            }
+        }
+
+        complete.ExceptWith(live);
+        return new ReplicaCounts(WantedOf(service, live.Count, complete.Count), running.Count, inService.Count, complete.Count, crashLooping);
+    }
+
+    private static int WantedOf(Service service, int live, int complete)
+    {
+        if (service.IsStopped || service.IsRemoved)
+            return 0;
+        return service.Spec.Mode != ServiceMode.Replicated ? live : Math.Max(0, service.WantedReplicas - complete);
+    }
+}

@@ -1,0 +1,25 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Features.Services;
+
+/// <summary>Replaces the containers of a service with new ones of the same spec, one slot after the other.</summary>
+internal sealed class RestartServiceOperation(ControlOperationExecutor run)
+{
+    public ValueTask<StackChangeReport> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        run.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
+
+    internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition) =>
+        context.OnService(id, condition, service =>
+        {
+            if (service.IsStopped)
+                return new StackChangeOutcome.Rejected($"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.");
+
+            var next = service with { Generation = service.Generation + 1, HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now };
+            context.Tx.PutRevised(next, context.Now);
+            return context.MadeOf(service, DeploymentTrigger.Restart, EventType.ServiceRestarted, $"restarted {service.FullName}");
+        });
+}

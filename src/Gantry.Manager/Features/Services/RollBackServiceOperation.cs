@@ -1,0 +1,27 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Features.Services;
+
+/// <summary>Returns the containers of a service to the last revision that worked, until the next deploy.</summary>
+internal sealed class RollBackServiceOperation(ControlOperationExecutor run)
+{
+    public ValueTask<StackChangeReport> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct) =>
+        run.RunAsync(context => Apply(context, id, condition, caller), caller.Actor, dryRun, ct);
+
+    internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition, Caller caller) =>
+        context.OnService(id, condition, service =>
+        {
+            if (context.Tx.LastWorking(service) is not { } earlier)
+                return new StackChangeOutcome.Rejected($"Service '{service.FullName}' has no earlier working version to roll back to. To roll back the whole stack: gantry stack rollback {service.Stack} REVISION");
+            var privileges = StackHostPrivilegeDetector.Of(context.Tx.State, service.Stack, service.Name, earlier.Container)
+                .Concat(StackHostPrivilegeDetector.OfCreation(context.Tx.State, service.Name, earlier.Container));
+            if (caller.RefuseReach(privileges) is { } forbidden)
+                return forbidden;
+            context.Tx.RollBack(service, earlier, $"{context.Actor} requested the rollback.", context.Now, isRequested: true);
+            return context.MadeOf(service, DeploymentTrigger.Rollback, EventType.ServiceRolledBack, $"rolled {service.FullName} back to its version {earlier.Number}");
+        });
+}

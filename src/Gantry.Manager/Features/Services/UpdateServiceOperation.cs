@@ -1,0 +1,131 @@
+using Gantry.Manager.Features.Registries;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Features.Services;
+
+/// <summary>
+/// Changes the image, environment or number of replicas of a service until the next deploy, or recreates its containers
+/// unchanged.
+/// </summary>
+internal sealed class UpdateServiceOperation(ControlOperationExecutor run, EncryptedRegistryLoginWriter logins)
+{
+    public ValueTask<StackChangeReport> RunAsync(
+        ServiceId id, ServiceUpdateRequest request, ServiceEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+    {
+        var given = logins.Sealed(run.State, request.RegistryLogins ?? [], caller);
+        return run.RunAsync(
+            context =>
+            {
+                var outcome = Forbidden(context.Tx.State, id, request, caller) ?? Apply(context, id, request, condition);
+                if (outcome is StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged)
+                    logins.Keep(context, given);
+                return outcome;
+            },
+            caller.Actor,
+            dryRun,
+            ct);
+    }
+
+    internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceUpdateRequest request, ServiceEtagPrecondition condition) =>
+        context.OnService(id, condition, service =>
+        {
+            if (Refuse(service, request) is { } reason)
+                return new StackChangeOutcome.Rejected(reason);
+
+            var next = service with
+            {
+                Overrides = Merged(service, request),
+                Generation = service.Generation + (request.Force ? 1 : 0),
+                UpdatedAt = context.Now,
+            };
+            if (!request.Force && !service.IsHalted && IsSame(service, next))
+                return context.Unchanged(service.Stack, service.Name, $"Service '{service.FullName}' is already up to date. Use --force to replace its containers anyway.");
+
+            context.ScaleSidecars(context.Tx.PutRevised(next with { HaltedRevision = null, HaltReason = null }, context.Now));
+            return context.MadeOf(service, DeploymentTrigger.Update, EventType.ServiceUpdated, $"updated {service.FullName}: {Words(service, next)}") with
+            {
+                Warnings = [.. StorageSharing.FindWriterWarnings(next, name => context.Tx.State.FindVolume(name)?.Spec)],
+            };
+        });
+
+    // The image and the environment control what a container does with its access to the node.
+    private static StackChangeOutcome.Forbidden? Forbidden(Snapshot state, ServiceId id, ServiceUpdateRequest request, Caller caller) =>
+        request is { Image: null, EnvAdd: null, EnvRemove: null }
+        || state.Find(id) is not { IsRemoved: false } service
+            ? null
+            : caller.RefuseUse(StackHostPrivilegeDetector.Of(state, service)) ?? caller.RefuseReach(StackHostPrivilegeDetector.OfImage(state, $"services.{service.Name}.image", request.Image ?? ""));
+
+    private static string Words(Service service, Service next)
+    {
+        var changes = SpecDiffBuilder.Between(service.Spec, next.Spec).ToList();
+        return changes.Count > 0 ? string.Join("; ", changes) : "containers replaced";
+    }
+
+    private static string? Refuse(Service service, ServiceUpdateRequest request)
+    {
+        if (request.Image is { } image && !IsImage(image))
+            return $"'{image}' is not a valid image: use a form such as name:tag.";
+        if (request.Replicas is { } replicas && ScaleServiceOperation.Refuse(service, replicas) is { } reason)
+            return reason;
+        var unusable = (request.EnvAdd?.Keys ?? []).Concat(request.EnvRemove ?? []).FirstOrDefault(n => !IsVariableName(n));
+        return unusable is null ? null : $"'{unusable}' is not a valid name for an environment variable: it must not be empty or contain '='.";
+    }
+
+    private static bool IsImage(string text) => text.Length is > 0 and <= 512 && !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c));
+
+    private static bool IsVariableName(string text) => text.Length > 0 && !text.Contains('=') && !text.Contains('\0');
+
+    private static ServiceOverrides Merged(Service service, ServiceUpdateRequest request)
+    {
+        var (file, overrides) = (service.FileSpec, service.Overrides);
+        var image = request.Image ?? overrides.Image;
+        var replicas = request.Replicas ?? overrides.Replicas;
+        var (added, removed) = Environment(overrides, request);
+
+        // Values that match the file are not overrides.
+        removed.RemoveWhere(name => !file.Container.Environment.ContainsKey(name));
+        foreach (var (name, value) in file.Container.Environment)
+        {
+            if (added.TryGetValue(name, out var asked) && asked == value)
+                added.Remove(name);
+        }
+
+        return new ServiceOverrides
+        {
+            Image = image == file.Container.Image ? null : image,
+            Replicas = replicas == file.Replicas ? null : replicas,
+            EnvAdd = added,
+            EnvRemove = [.. removed],
+        };
+    }
+
+    private static (SortedDictionary<string, string> Added, SortedSet<string> Removed) Environment(ServiceOverrides before, ServiceUpdateRequest request)
+    {
+        var added = new SortedDictionary<string, string>(before.EnvAdd.ToDictionary(), StringComparer.Ordinal);
+        var removed = new SortedSet<string>(before.EnvRemove, StringComparer.Ordinal);
+        foreach (var name in request.EnvRemove ?? [])
+        {
+            added.Remove(name);
+            removed.Add(name);
+        }
+
+        foreach (var (name, value) in request.EnvAdd ?? new Dictionary<string, string>())
+        {
+            removed.Remove(name);
+            added[name] = value;
+        }
+
+        return (added, removed);
+    }
+
+    private static bool IsSame(Service service, Service next) =>
+        Model.Wire.CanonicalJson.HashOf(service.Spec) == Model.Wire.CanonicalJson.HashOf(next.Spec);
+}

@@ -1,0 +1,295 @@
+using System.Diagnostics;
+using System.IO.Compression;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.Registries;
+using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>Stores compose files as the newest revision of a stack. Services and tasks are derived from it.</summary>
+internal sealed class DeployStackOperation(
+    ControlOperationExecutor run,
+    StackAdmissionChecks checks,
+    DataKeyCipher secrets,
+    EncryptedRegistryLoginWriter logins,
+    ImageDigestLookup images,
+    VolumeCopyInspector volumes)
+{
+    private const int LongestMessage = 1_000;
+
+    public async ValueTask<StackChangeReport> RunAsync(
+        string name, DeployRequest request, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+    {
+        if ((StackAdmissionChecks.NameProblem(name) ?? ProblemOf(request)) is { } unusable)
+            return Refusal(new StackChangeOutcome.Rejected(unusable), dryRun);
+        var kept = KeptBy(name, request);
+        if (kept is not null)
+            request = request with { Bundle = Completed(request.Bundle, Opened(kept)) };
+        var outcome = UploadedComposeReader.Read(name, request.Bundle);
+        if (outcome is ComposeReadOutcome.Invalid invalid)
+            return Refusal(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
+        if (outcome is not ComposeReadOutcome.ParsedCompose read)
+            throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
+        await volumes.RefreshHomelessAsync(read.Stack, ct);
+        if ((caller.RefuseReach(StackHostPrivilegeDetector.Of(run.State, read.Stack with { Name = name })) ?? caller.RefuseForeign(CrossStackReferenceFinder.Of(run.State, read.Stack with { Name = name }))) is { } forbidden)
+            return Refusal(forbidden, dryRun);
+        request = WithoutRenamedImages(kept, read.Stack, request);
+        var problems = new List<string>();
+        var values = new ComposeBundleSecretReader(secrets).Read(read.Stack, request.Bundle with { Variables = read.Variables }, problems);
+        if (problems.Count > 0)
+            return Refusal(new StackChangeOutcome.InvalidCompose(problems), dryRun);
+        var found = await FoundAsync(read.Stack, request, ct);
+        IReadOnlyList<string> warnings = [.. read.Warnings, .. found.Warnings];
+        if (request.Strict && warnings.Count > 0)
+            return Refusal(new StackChangeOutcome.InvalidCompose(warnings), dryRun);
+
+        var prepared = Prepared(read.Stack with { Name = name }, request, condition, caller) with { Images = found, Secrets = WithoutReplaced(kept, values) };
+        return await CommitAsync(prepared, [.. warnings, .. read.Notices], caller.Actor, dryRun, ct);
+    }
+
+    // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
+    private async ValueTask<StackChangeReport> CommitAsync(PreparedStackDeployment prepared, List<string> warnings, Actor actor, bool dryRun, CancellationToken ct)
+    {
+        var choices = await volumes.FindChoicesAsync(prepared.Stack, ct);
+        if (!prepared.AllowsEmptyVolumes)
+            choices.AddRange(await volumes.FindAbandonedDataAsync(prepared.Stack, prepared.Prune, ct));
+        if (choices.Count > 0 && !dryRun)
+            return Refusal(StackChangeOutcome.Rejected.Because(choices), dryRun);
+        var report = await run.RunAsync(context => Apply(context, prepared), actor, dryRun, ct);
+        return report with { Warnings = [.. warnings, .. choices, .. report.Outcome.Warnings] };
+    }
+
+    /// <summary>Deploys the files of a stack again, with the images that their tags stand for now.</summary>
+    public async ValueTask<StackChangeReport> RunAgainAsync(string name, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+    {
+        if (run.State.FindStack(name) is not { IsRemoved: false } stack || run.State.FindStackRevision(name, stack.Revision) is not { } revision)
+            return Refusal(new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'."), dryRun);
+        var report = await RunAsync(name, new DeployRequest(Opened(revision), ResolveImage: ImageTagResolutionMode.Always) { KeepsFiles = true }, condition, caller, dryRun, ct);
+        return report is { Outcome: StackChangeOutcome.Unchanged { Reason: null } same, Warnings.Count: 0 }
+            ? report with { Outcome = same with { Reason = $"{name} already runs the newest images." } }
+            : report;
+    }
+
+    /// <summary>Applies the deploy to a transaction. Pure: the same context and request give the same changes.</summary>
+    internal StackChangeOutcome Apply(ChangeContext context, PreparedStackDeployment request)
+    {
+        var tx = context.Tx;
+        var spec = SecretVersionSelector.Chosen(tx.State, ImageDigestPinner.Of(tx.State, request), request.Secrets);
+        var stack = tx.State.FindStack(spec.Name);
+        var leftOut = StackEngineCompatibilityCheck.LeftOut(tx.State, spec).ToList();
+        if (Refused(tx.State, spec, request, leftOut) is { } refused)
+            return refused;
+
+        // Also for an unchanged deploy: existing objects keep differing from the file until a user removes them. Never
+        // a refusal: that would break a pipeline because of an old difference.
+        IReadOnlyList<string> warnings =
+        [
+            .. leftOut,
+            .. NetworkAndVolumeDriftDetector.Warnings(tx.State, spec),
+            .. StorageSharing.FindWarnings(spec),
+            .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
+        ];
+        logins.Keep(context, request.Logins);
+        var next = StackHostPrivilegeDetector.WithPlain(tx.State, stack ?? new Stack(spec.Name, 0, 0, context.Now, context.Now, context.Actor.Name), spec, request.Access);
+
+        // Labels, and secrets that only the ingress reads, are no part of a service.
+        if (!SecretVersionSelector.Put(context, spec.Name, request.Secrets) && stack is not null && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec }))
+        {
+            AllowMore(tx, stack, next);
+            var again = Again(context, stack);
+            return again with { Warnings = [.. again.Warnings, .. warnings] };
+        }
+
+        var from = stack?.Revision ?? 0;
+        var to = from + 1;
+        var (claims, granted) = (StackResourceClaimCollector.Of(spec), StackHostPrivilegeDetector.Granted(tx.State, spec));
+        tx.Put(new StackRevision(
+            spec.Name, to, request.Bundle, spec.Services, spec.Networks, spec.Volumes, context.Now, context.Actor.Name, request.Prune));
+        tx.Put(next with
+        {
+            Revision = to,
+            Claims = claims,
+            GrantedAccess = granted,
+            UpdatedAt = context.Now,
+            UpdatedBy = context.Actor.Name,
+            IsStopped = false,
+            IsRemoved = false,
+            RemovesVolumes = false,
+        });
+        var deployment = context.Begin(DeploymentTrigger.Deploy, spec.Name, null, from, to);
+        var replaced = spec.Services.SelectMany(next => tx.State.FindService(spec.Name, next.Name) is { IsRemoved: false } service
+            ? ServiceOverrideFormatter.Replaced(service, next)
+            : []).ToList();
+        if (replaced.Count > 0 || request.Message is not null)
+            tx.Put(deployment with { ReplacedOverrides = replaced, Message = request.Message });
+        var words = request.Message is { } message ? $": {message}" : ".";
+        context.RecordEvent(EventType.StackDeployed, $"{context.Actor} deployed revision {to} of stack {spec.Name}{words}", spec.Name);
+        return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id) { Warnings = [.. replaced, .. warnings] };
+    }
+
+    private static string? ProblemOf(DeployRequest request)
+    {
+        if (request.ResolveImage is ImageTagResolutionMode.Unrecognized)
+            return "resolveImage must be 'changed', 'always' or 'never'.";
+        if (request.Message?.Length > LongestMessage)
+            return $"The message has {request.Message.Length} characters; the limit is {LongestMessage}.";
+
+        // Nodes would pull anything else, from a registry that nobody has checked.
+        return request.Bundle.BuiltImages.Concat(request.Bundle.LocalImages).Where(i => !ImageReferenceParser.IsId(i.Value ?? ""))
+            .Select(i => $"The image of service '{i.Key}' in builtImages or localImages must be an image ID (sha256:…).").FirstOrDefault();
+    }
+
+    private StackChangeOutcome? Refused(Snapshot state, StackSpec spec, PreparedStackDeployment request, List<string> leftOut)
+    {
+        if (request.Condition.Refuse(spec.Name, state.FindStack(spec.Name)) is { } stale)
+            return new StackChangeOutcome.PreconditionFailed(stale);
+        var found = checks.Problems(state, spec).Concat(SecretVersionSelector.Problems(state, spec, request.Secrets))
+            .Concat(spec.Services.SelectMany(s => SecretTemplateChecks.Problems(state, secrets, s, request.Secrets)).Distinct());
+        if (found.ToList() is { Count: > 0 } problems)
+            return StackChangeOutcome.Rejected.Because(problems);
+        return request.IsStrict && leftOut.Count > 0 ? new StackChangeOutcome.InvalidCompose(leftOut) : null;
+    }
+
+    // With the same files, an operator or a deployer with a new rule can allow a volume or a network that a node has refused.
+    private static void AllowMore(Transaction tx, Stack stack, Stack next)
+    {
+        if (stack.PlainVolumes?.Except(next.PlainVolumes ?? []).Any() is true || stack.PlainNetworks?.Except(next.PlainNetworks ?? []).Any() is true)
+            tx.Put(next);
+    }
+
+    // A user who deploys wants to know whether the stack runs: report the last failure, and wait for a deployment in progress.
+    private static StackChangeOutcome Again(ChangeContext context, Stack stack)
+    {
+        var newest = context.Newest(stack.Name, service: null);
+        if (newest is { State: DeploymentState.Running })
+            return context.Unchanged(stack.Name, service: null, $"{stack.Name} is already up to date; its last deployment is still in progress.");
+        if (newest is not { State: DeploymentState.Failed, Reason: var failure })
+            return new StackChangeOutcome.Unchanged(stack.Name);
+
+        // What was given up gets another attempt: the cause may have been outside of the file.
+        foreach (var service in context.Tx.State.ServicesOf(stack.Name).ToList())
+            context.Tx.Put(service with { HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now });
+
+        var deployment = context.Begin(DeploymentTrigger.Deploy, stack.Name, null, stack.Revision, stack.Revision);
+        context.RecordEvent(EventType.StackDeployed, $"{context.Actor} deployed revision {stack.Revision} of stack {stack.Name} again.", stack.Name);
+        return new StackChangeOutcome.DeploymentStarted(stack.Name, deployment.Id)
+        {
+            Warnings = [$"{stack.Name} has not changed since its last deployment, which failed: {failure}"],
+        };
+    }
+
+    // The store was not read: there is no plan.
+    private StackChangeReport Refusal(StackChangeOutcome outcome, bool dryRun) => new(outcome, dryRun, run.Revision);
+
+    // Dry runs ask the registries too, to show what a deploy would really do.
+    private async Task<ResolvedImages> FoundAsync(StackSpec stack, DeployRequest request, CancellationToken ct) =>
+        stack.Services.Where(s => ImageDigestPinner.NeedsLookup(s, request.ResolveImage, request.Bundle.BuiltImages)).Select(s => s.Container.Image).ToList() is { Count: > 0 } asked
+            ? await images.FindAsync(asked, request.Bundle.RegistryLogins, ct)
+            : ResolvedImages.None;
+
+    private PreparedStackDeployment Prepared(StackSpec stack, DeployRequest request, StackEtagPrecondition condition, Caller caller)
+    {
+        var message = string.IsNullOrWhiteSpace(request.Message) ? null : request.Message.Trim();
+        return new PreparedStackDeployment(stack, SealedBundle(request.Bundle), logins.Sealed(run.State, request.Bundle.RegistryLogins, caller), request.Prune, condition, message)
+        {
+            ResolveImage = request.ResolveImage,
+            IsStrict = request.Strict,
+            AllowsEmptyVolumes = request.AllowEmptyVolumes,
+            Access = caller.Access,
+            BuiltImages = request.Bundle.BuiltImages,
+            LocalImages = request.Bundle.LocalImages,
+        };
+    }
+
+    /// <summary>Leaves out what the server kept of the last deploy, if somebody has set a newer value since.</summary>
+    private IReadOnlyList<EncryptedSecretValue> WithoutReplaced(StackRevision? deployed, IReadOnlyList<EncryptedSecretValue> values)
+    {
+        if (deployed is null)
+            return values;
+        var bundle = Opened(deployed);
+        var kept = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
+            ? new ComposeBundleSecretReader(secrets).Read(read.Stack, bundle with { Variables = read.Variables }, []) : [];
+        return [.. values.Where(v => run.State.FindSecret(v.Kind, v.Name) is not { } newest || newest.CreatedAt <= deployed.CreatedAt
+            || !kept.Any(k => (k.Kind, k.Name, k.Fingerprint) == (v.Kind, v.Name, v.Fingerprint)))];
+    }
+
+    /// <returns>The revision whose files complete those of the request; null if it keeps none.</returns>
+    private StackRevision? KeptBy(string name, DeployRequest request) =>
+        request.KeepsFiles && run.State.FindStack(name) is { } stack ? run.State.FindStackRevision(name, stack.Revision) : null;
+
+    // The images that a client sent stood for the names in the files of that time, and only until a registry had the name.
+    private static DeployRequest WithoutRenamedImages(StackRevision? deployed, StackSpec stack, DeployRequest request)
+    {
+        if (deployed is null)
+            return request;
+        var same = stack.Services.Where(s => deployed.Services.Any(d => d.Name == s.Name && d.Container.Image == s.Container.Image && d.Container.ImageDigest is null)).Select(s => s.Name).ToHashSet();
+        return request with { Bundle = request.Bundle with { BuiltImages = OfSame(request.Bundle.BuiltImages), LocalImages = OfSame(request.Bundle.LocalImages) } };
+
+        Dictionary<string, string> OfSame(IReadOnlyDictionary<string, string> images) => images.Where(i => same.Contains(i.Key)).ToDictionary();
+    }
+
+    private static Bundle Completed(Bundle given, Bundle deployed) => deployed with
+    {
+        ComposeFiles = given.ComposeFiles,
+        Files = [.. given.Files, .. deployed.Files.ExceptBy(given.Files.Select(f => f.Path), f => f.Path)],
+        EnvFile = given.EnvFile ?? deployed.EnvFile,
+        RegistryLogins = given.RegistryLogins,
+    };
+
+    /// <summary>The files of a stack as they were deployed, for people to change them.</summary>
+    public StackFiles FilesOf(StackRevision revision)
+    {
+        var bundle = Opened(revision);
+        var named = UploadedComposeReader.Read(revision.Stack, bundle) is ComposeReadOutcome.ParsedCompose read ? read.NamedFiles : [];
+        return new StackFiles(revision.Number, bundle.ComposeFiles, [.. bundle.Files.Where(f => !f.IsBase64 && named.Contains(f.Path))]);
+    }
+
+    private Bundle Opened(StackRevision revision)
+    {
+        using var zip = new BrotliStream(new MemoryStream(secrets.Open(revision.Bundle)), CompressionMode.Decompress);
+        using var plain = new MemoryStream();
+        zip.CopyTo(plain);
+        return JsonWithoutDefaults.Read<Bundle>(plain.ToArray());
+    }
+
+    private byte[] SealedBundle(Bundle bundle)
+    {
+        using var compressed = new MemoryStream();
+        using (var zip = new BrotliStream(compressed, CompressionLevel.Fastest, leaveOpen: true))
+            zip.Write(JsonWithoutDefaults.WriteBytes(bundle with { RegistryLogins = [] }));
+        return secrets.Seal(compressed.ToArray());
+    }
+}
+
+/// <summary>The result of reading the compose files of a deploy. A closed set: the constructor is private.</summary>
+internal abstract record ComposeReadOutcome
+{
+    private ComposeReadOutcome()
+    {
+    }
+
+    /// <param name="Notices">Reported like warnings, but never a reason to refuse.</param>
+    /// <param name="Variables">Those of the bundle and of its env file.</param>
+    /// <param name="NamedFiles">The paths of files that the compose files name, other than for secrets.</param>
+    public sealed record ParsedCompose(
+        StackSpec Stack,
+        IReadOnlyList<string> Warnings,
+        IReadOnlyList<string> Notices,
+        IReadOnlyDictionary<string, string> Variables,
+        IReadOnlyCollection<string> NamedFiles) : ComposeReadOutcome;
+
+    /// <param name="Problems">Formatted, with file, line and column.</param>
+    public sealed record Invalid(IReadOnlyList<string> Problems) : ComposeReadOutcome;
+}

@@ -1,0 +1,45 @@
+using System.Collections.ObjectModel;
+using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.Operations;
+using Gantry.Model.Api;
+using Gantry.Model.Registries;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>A deploy whose files are parsed and encrypted, ready to be committed.</summary>
+/// <param name="Bundle">Compressed and encrypted: variables may hold secrets.</param>
+/// <param name="Logins">Logins of the registries that the client knows, encrypted.</param>
+/// <param name="Message">The user's message for the deployment; null when there is none.</param>
+internal sealed record PreparedStackDeployment(
+    StackSpec Stack,
+    byte[] Bundle,
+    IReadOnlyList<StoredRegistryLogin> Logins,
+    bool Prune,
+    StackEtagPrecondition Condition,
+    string? Message = null)
+{
+    public ImageTagResolutionMode ResolveImage { get; init; }
+
+    /// <summary>Refuse the deploy if there are warnings about features that engines here ignore.</summary>
+    public bool IsStrict { get; init; }
+
+    /// <inheritdoc cref="DeployRequest.AllowEmptyVolumes"/>
+    public bool AllowsEmptyVolumes { get; init; }
+
+    /// <summary>What its deployer may do in the stack; unless set, nothing that needs a role.</summary>
+    public AccessLevel Access { get; init; }
+
+    /// <summary>Ids of the images that the client built, by service.</summary>
+    public IReadOnlyDictionary<string, string> BuiltImages { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>The values of its secrets and configs.</summary>
+    public IReadOnlyList<EncryptedSecretValue> Secrets { get; init; } = [];
+
+    /// <inheritdoc cref="Bundle.LocalImages"/>
+    public IReadOnlyDictionary<string, string> LocalImages { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>What the registries reported, if they were asked.</summary>
+    public ResolvedImages Images { get; init; } = ResolvedImages.None;
+}

@@ -1,0 +1,27 @@
+using Gantry.Manager.Operations;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>Removes a stack. Its volumes are kept unless their removal is requested too.</summary>
+internal sealed class RemoveStackOperation(ControlOperationExecutor run)
+{
+    public ValueTask<StackChangeReport> RunAsync(string name, bool volumes, StackEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        run.RunAsync(context => Apply(context, name, volumes, condition), actor, dryRun, ct);
+
+    internal static StackChangeOutcome Apply(ChangeContext context, string name, bool volumes, StackEtagPrecondition condition)
+    {
+        if (context.Tx.State.FindStack(name) is not { } stack)
+            return NotFoundErrors.OfStack(name);
+        if (condition.Refuse(name, stack) is { } stale)
+            return new StackChangeOutcome.PreconditionFailed(stale);
+        if (stack.IsRemoved && (!volumes || stack.RemovesVolumes))
+            return context.Unchanged(name, service: null, $"Stack '{name}' is already being removed.");
+
+        context.Tx.Put(stack with { IsRemoved = true, RemovesVolumes = volumes, UpdatedAt = context.Now, UpdatedBy = context.Actor.Name });
+        var deployment = context.Begin(DeploymentTrigger.Remove, name, null, stack.Revision, stack.Revision);
+        context.RecordEvent(EventType.StackRemoving, $"{context.Actor} removed stack {name}{(volumes ? " and its volumes" : "")}.", name);
+        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id);
+    }
+}

@@ -1,0 +1,92 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>
+/// Makes an earlier revision of a stack its newest one. Services go back at once, without canary steps. Files of the
+/// client are not needed.
+/// </summary>
+internal sealed class RollBackStackOperation(ControlOperationExecutor run, StackAdmissionChecks checks)
+{
+    /// <param name="revision">Null: the last one before the current one that has worked.</param>
+    /// <param name="runsJobs">Run its <c>pre_deploy</c> commands and other one-time jobs again.</param>
+    public async ValueTask<StackChangeReport> RunAsync(
+        string name, int? revision, bool runsJobs, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+    {
+        var report = await run.RunAsync(context => Apply(context, name, revision, runsJobs, condition, caller), caller.Actor, dryRun, ct);
+        return report with { Warnings = report.Outcome.Warnings };
+    }
+
+    internal StackChangeOutcome Apply(ChangeContext context, string name, int? revision, bool runsJobs, StackEtagPrecondition condition, Caller caller)
+    {
+        var state = context.Tx.State;
+        if (state.FindStack(name) is not { IsRemoved: false } stack)
+            return NotFoundErrors.OfStack(name);
+        if (condition.Refuse(name, stack) is { } stale)
+            return new StackChangeOutcome.PreconditionFailed(stale);
+        if ((revision ?? LastGood(state, stack)) is not { } number)
+            return new StackChangeOutcome.Rejected($"Stack '{name}' has no earlier revision that was deployed successfully. List its revisions with 'gantry stack history {name}'.");
+        if (state.FindStackRevision(name, number) is not { } earlier)
+            return new StackChangeOutcome.NotFound($"Stack '{name}' has no revision {number}, or it is no longer stored. List the available revisions with 'gantry stack history {name}'.");
+        if (number == stack.Revision)
+            return context.Unchanged(name, service: null, $"Stack '{name}' is already at revision {number}.");
+
+        var spec = new StackSpec(name, earlier.Services, earlier.Networks, earlier.Volumes);
+        if ((caller.RefuseReach(StackHostPrivilegeDetector.Of(state, spec)) ?? caller.RefuseForeign(CrossStackReferenceFinder.Of(state, spec))) is { } forbidden)
+            return forbidden;
+        if (checks.Problems(state, spec).Concat(MissingSecrets(state, spec)).ToList() is { Count: > 0 } problems)
+            return StackChangeOutcome.Rejected.Because(problems);
+
+        var to = stack.Revision + 1;
+        context.Tx.Put(earlier with { Number = to, CreatedAt = context.Now, CreatedBy = context.Actor.Name, Prune = true, RollbackTo = number, RunsJobs = runsJobs });
+        context.Tx.Put(StackHostPrivilegeDetector.WithPlain(state, stack, spec, caller.Access) with { Revision = to, Claims = StackResourceClaimCollector.Of(spec), GrantedAccess = StackHostPrivilegeDetector.Granted(state, spec), UpdatedAt = context.Now, UpdatedBy = context.Actor.Name, IsStopped = false });
+        var deployment = context.Begin(DeploymentTrigger.Rollback, name, null, stack.Revision, to) with { Message = $"Rollback to revision {number}" };
+        context.Tx.Put(deployment);
+        context.RecordEvent(EventType.StackDeployed, $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}.", name);
+        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id)
+        {
+            Warnings = [.. runsJobs ? [] : DescribeSkippedJobs(state, earlier), .. DescribeDataRisks(state, spec)],
+        };
+    }
+
+    private static IEnumerable<string> DescribeDataRisks(Snapshot state, StackSpec target) => (
+        from spec in target.Services
+        let service = state.FindService(target.Name, spec.Name)
+        where service is { IsRemoved: false, Spec.Mode.IsJob: false }
+        let storage = WritableStorage.FindUpgraded(spec.Container, service)
+        where storage is not null
+        select $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
+            + $"newer image wrote to {storage}.")
+        .Concat(VolumeSwitchFinder.Find(state, target, prune: true).Select(change => change.Describe()));
+
+    private static IEnumerable<string> DescribeSkippedJobs(Snapshot state, StackRevision target)
+    {
+        var awaited = OneTimeJobs.FindAwaited(target.Services);
+        var skipped = target.Services.Where(spec => OneTimeJobs.Contains(spec, awaited)
+            && (state.FindService(target.Stack, spec.Name) is not { } job
+                || CanonicalJson.HashOf(job.Container) != CanonicalJson.HashOf(spec.Container with { Generation = job.Generation })));
+        if (string.Join(", ", skipped.Select(s => s.Name)) is { Length: > 0 } names)
+            yield return $"The rollback does not run {names}. To run the jobs of that revision: gantry stack rollback {target.Stack} {target.Number} --run-jobs";
+    }
+
+    private static int? LastGood(Snapshot state, Stack stack) => state.DeploymentsOf(stack.Name)
+        .Where(d => d is { State: DeploymentState.Succeeded, Service: null, Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback })
+        .Where(d => d.CreatedAt >= stack.CreatedAt).Select(d => (int?)d.ToRevision).Append(stack.LastWorkingRevision)
+        .Where(number => number < stack.Revision && state.FindStackRevision(stack.Name, number.Value) is not null)
+        .Max();
+
+    // Ten versions of each are kept, as of revisions, but others may have changed them more often.
+    private static IEnumerable<string> MissingSecrets(Snapshot state, StackSpec spec) =>
+        from service in spec.Services
+        from kind in new[] { Model.Secrets.SecretKind.Secret, Model.Secrets.SecretKind.Config }
+        from grant in service.Container.GrantsOf(kind)
+        where state.FindSecret(kind, grant.Source, grant.Version) is null
+        select $"Service '{service.Name}': version {grant.Version} of the {Model.Secrets.SecretKindNames.Of(kind)} {grant.Source} is no longer stored. Deploy the stack from its compose files instead.";
+}

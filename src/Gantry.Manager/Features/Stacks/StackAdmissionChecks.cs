@@ -1,0 +1,207 @@
+using System.Text.RegularExpressions;
+using Gantry.Compose;
+using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.Orchestration.Allocate;
+using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.State;
+using Gantry.Model.Networks;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>Finds reasons why this cluster cannot run a stack, beyond errors in the files themselves. Pure.</summary>
+/// <param name="reserved">Ports that Gantry listens on.</param>
+internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListeningPort> reserved)
+{
+    private const int MostServices = 1_000;
+
+    /// <returns>One sentence per problem; empty when the stack can be deployed.</returns>
+    public IReadOnlyList<string> Problems(Snapshot state, StackSpec stack) =>
+        Found(state, stack).ToList() is { Count: > 0 } found ? found : [.. Claimed(state, stack)];
+
+    private IEnumerable<string> Found(Snapshot state, StackSpec stack) =>
+    [
+        .. Names(stack),
+        .. Sizes(stack),
+        .. UnsupportedFeatureDetector.Problems(stack),
+        .. Sources(stack),
+        .. stack.Services.SelectMany(s => PlacementConstraintValidator.Problems(s.Placement).Select(p => $"Service '{s.Name}': {p}")),
+        .. StackEngineCompatibilityCheck.Unmet(state, stack),
+        .. Ports(state, stack),
+        .. Networks(state, stack),
+        .. Volumes(state, stack),
+        .. IngressRouteValidator.Problems(state, stack),
+    ];
+
+    /// <returns>Null when the name is valid for a stack.</returns>
+    public static string? NameProblem(string name) => NamePattern().IsMatch(name)
+        ? null
+        : $"Invalid stack name '{name}': use at most 63 characters of a-z, 0-9, '_' and '-', starting with a letter or digit.";
+
+    private static IEnumerable<string> Names(StackSpec stack)
+    {
+        if (NameProblem(stack.Name) is { } problem)
+            yield return problem;
+        foreach (var service in stack.Services.Where(s => !ServicePattern().IsMatch(s.Name)))
+            yield return $"Invalid service name '{service.Name}': use at most 63 letters, digits, '_', '-' and '.', starting with a letter, digit or '_'. A '.' cannot be at the end or next to another '.'.";
+
+        // DNS is case-insensitive.
+        foreach (var same in stack.Services.GroupBy(s => s.Name, StringComparer.OrdinalIgnoreCase).Where(g => g.Count() > 1))
+            yield return $"Services {string.Join(" and ", same.Select(s => $"'{s.Name}'"))} have names that only differ in upper and lower case, which DNS ignores. Rename one of them.";
+        foreach (var service in stack.Services)
+        {
+            if (TaskName().Match(service.Name) is { Success: true } name && stack.Services.Any(s => s.Name == name.Groups[1].Value))
+                yield return $"The name of service '{service.Name}' is also the name of task {name.Groups[2].Value} of service '{name.Groups[1].Value}'. Rename one of them.";
+        }
+    }
+
+    private static IEnumerable<string> Sizes(StackSpec stack)
+    {
+        if (stack.Services.Count > MostServices)
+            yield return $"Stack '{stack.Name}' has {stack.Services.Count} services; the limit is {MostServices}. Split it into several stacks.";
+        foreach (var service in stack.Services.Where(s => s.Replicas is < 0 or > ServiceSpec.MaxReplicas))
+            yield return $"Service '{service.Name}' cannot have {service.Replicas} replicas: use 0 to {ServiceSpec.MaxReplicas}.";
+    }
+
+    // Only clients build: without a client's build there is no image.
+    private static IEnumerable<string> Sources(StackSpec stack)
+    {
+        foreach (var service in stack.Services.Where(s => s.Container.BuiltImage is null))
+        {
+            if (service.Build is { IsOnlySource: true })
+                yield return $"Service '{service.Name}' has 'build' but no 'image', and was not built: deploy with --build, or set the image to run.";
+            else if (service.Build is not null && service.Container.PullPolicy is PullPolicy.Build)
+                yield return $"Service '{service.Name}' has 'pull_policy: build', but was not built: deploy with --build, or remove the policy to pull its image from a registry.";
+        }
+    }
+
+    private IEnumerable<string> Ports(Snapshot state, StackSpec stack)
+    {
+        foreach (var (service, port) in stack.Services.SelectMany(s => s.Ports.Select(p => (s, p))))
+        {
+            if (port.HostIp?.Contains(':', StringComparison.Ordinal) is true)
+                yield return $"Service '{service.Name}' cannot publish {port}: ports in ingress mode are only published on IPv4. Use an IPv4 address, or publish the port with 'mode: host'.";
+        }
+
+        var own = stack.Services.SelectMany(s => PortsOf(s).Select(p => new PortClaim($"{stack.Name}_{s.Name}", p))).ToList();
+        var others = OtherClaims(state, stack.Name).Concat(own).ToList();
+        foreach (var claim in own.Where(c => c.Port.Published != 0))
+        {
+            if (reserved.FirstOrDefault(r => IsTaken(claim.Port, r)) is { } mine)
+                yield return $"Service '{claim.Owner}' cannot publish port {claim.Port.Published}/{claim.Port.Protocol}: it is used by Gantry itself ({mine.Use}). Choose another one.";
+            else if (PublishedPortAllocator.Conflict(claim, others) is { } conflict)
+                yield return conflict;
+        }
+
+        foreach (var claim in own)
+        {
+            if (claim.Port.ChosenFrom is { } range && reserved.FirstOrDefault(r => IsTaken(claim.Port, range, r)) is { } mine)
+                yield return $"Service '{claim.Owner}' cannot publish a port from {range}/{claim.Port.Protocol}: port {mine.Port} is used by Gantry itself ({mine.Use}). Choose a range without this port.";
+        }
+
+        if (Unchosen(state, stack, others) is { } exhausted)
+            yield return exhausted;
+    }
+
+    // The numbers themselves are chosen when the services are created.
+    private static string? Unchosen(Snapshot state, StackSpec stack, List<PortClaim> others)
+    {
+        var taken = others.ToList();
+        foreach (var service in stack.Services)
+        {
+            var known = state.FindService(stack.Name, service.Name);
+            foreach (var port in service.Ports.Where(p => p.Published == 0))
+            {
+                if (known?.Numbered(port) is not { Published: > 0 } numbered)
+                {
+                    switch (PublishedPortAllocator.Choose($"{stack.Name}_{service.Name}", port, taken))
+                    {
+                        case PortAllocation.Exhausted(var reason):
+                            return reason;
+                        case PortAllocation.AllocatedPort(var number):
+                            numbered = port with { Published = number };
+                            break;
+                        default:
+                            throw new InvalidOperationException("Unexpected result of allocating a port.");
+                    }
+                }
+
+                taken.Add(new PortClaim($"{stack.Name}_{service.Name}", numbered));
+            }
+        }
+
+        return null;
+    }
+
+    public static IEnumerable<PublishedPort> PortsOf(ServiceSpec service) => service.Ports.Concat(service.Container.HostPorts);
+
+    private static IEnumerable<PortClaim> OtherClaims(Snapshot state, string stack) =>
+        from service in state.Services
+        where !service.IsRemoved && service.Stack != stack
+        from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)
+        select new PortClaim(service.FullName, port);
+
+    // A stack that was just deployed has no services and networks yet, only the claims in its record.
+    private static IEnumerable<string> Claimed(Snapshot state, StackSpec stack)
+    {
+        if (state.FindClaim(StoredObjectKey.OfStack(stack.Name), StackResourceClaimCollector.Of(stack)) is { } holder)
+            yield return $"Stack '{holder.Key.Name}' already uses {holder.Claim}. Change or remove it in one of the two stacks.";
+    }
+
+    private static bool IsTaken(PublishedPort port, ServerListeningPort own) => IsTaken(port, new PublishedPortRange(port.Published, port.Published), own);
+
+    private static bool IsTaken(PublishedPort port, PublishedPortRange range, ServerListeningPort own) =>
+        own.Port >= range.First && own.Port <= range.Last &&
+        string.Equals(port.Protocol, own.Protocol, StringComparison.OrdinalIgnoreCase) &&
+        PortClaim.SharesAddress(port.HostIp, own.HostIp);
+
+    private static IEnumerable<string> Networks(Snapshot state, StackSpec stack)
+    {
+        // Other stacks get their subnets only with their first task.
+        var declared = state.Stacks.Where(other => other.Name != stack.Name && !other.IsRemoved)
+            .SelectMany(other => state.FindStackRevision(other.Name, other.Revision)?.Networks ?? []).Where(n => !n.External).ToList();
+        foreach (var network in stack.Networks.Where(n => !n.External))
+        {
+            if (state.FindNetwork(network.Name) is { Stack: { } owner, IsRemoved: false } && owner != stack.Name)
+                yield return $"Network '{network.Name}' belongs to stack '{owner}'. Rename it, or mark it as external to share it.";
+
+            // The stack's own networks that are no longer in the file are removed first.
+            var others = state.Networks.Where(n => n.Name != network.Name && (n.Stack != stack.Name || stack.Networks.Any(other => other.Name == n.Name)));
+            var taken = others.SelectMany(n => n.Subnets.Values).Concat(declared.Select(n => n.Subnet).OfType<string>());
+            if (network.Subnet is { } subnet && new SubnetPool(state.Settings.AddressPool).Refuse(subnet, [.. taken]) is { } refusal)
+                yield return $"Network '{network.Name}': {refusal}";
+            if (Ipv6Conflict(network, others.Where(n => n.Stack != stack.Name).Select(n => n.Spec).Concat(declared).Concat(stack.Networks.TakeWhile(n => n.Name != network.Name))) is { } other)
+                yield return $"Network '{network.Name}': Subnet {network.Ipv6Subnet} overlaps with {other.Ipv6Subnet} of network '{other.Name}'. Choose another one.";
+        }
+    }
+
+    private static NetworkSpec? Ipv6Conflict(NetworkSpec network, IEnumerable<NetworkSpec> others) =>
+        network.Ipv6Subnet is { } subnet ? others.FirstOrDefault(n => n is { External: false, Ipv6Subnet: { } taken } && NetworkSubnetCalculator.Overlap(subnet, taken)) : null;
+
+    private static IEnumerable<string> Volumes(Snapshot state, StackSpec stack)
+    {
+        foreach (var volume in stack.Volumes.Where(v => !v.External))
+        {
+            if (state.Volumes.FirstOrDefault(v => v.Stack is not null && v.Stack != stack.Name && (VolumeNameTemplate.Matches(v.Name, volume.Name) || VolumeNameTemplate.Matches(volume.Name, v.Name))) is { Stack: var owner })
+                yield return $"Volume '{volume.Name}' belongs to stack '{owner}'. Rename it, or mark it as external to share it.";
+        }
+    }
+
+    [GeneratedRegex(@"\A[a-z0-9][a-z0-9_-]{0,62}\z")]
+    private static partial Regex NamePattern();
+
+    // The same names as in compose; a name is also a DNS name and part of a container's name.
+    [GeneratedRegex(@"\A(?=.{1,63}\z)[A-Za-z0-9_][A-Za-z0-9_-]*(?:\.[A-Za-z0-9_-]+)*\z")]
+    private static partial Regex ServicePattern();
+
+    [GeneratedRegex(@"\A(.+)\.([1-9][0-9]*)\z")]
+    private static partial Regex TaskName();
+}
+
+/// <summary>A port that this server listens on itself.</summary>
+/// <param name="Protocol"><c>tcp</c> or <c>udp</c>.</param>
+/// <param name="HostIp">Null is every address.</param>
+/// <param name="Use">For people, for example <c>the control API</c>.</param>
+internal sealed record ServerListeningPort(int Port, string Protocol, string? HostIp, string Use);

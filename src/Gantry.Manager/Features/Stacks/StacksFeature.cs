@@ -1,0 +1,10 @@
+using Gantry.Manager.Transport;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>Registers the operations and routes of this folder.</summary>
+internal static class StacksFeature
+{
+    public static IServiceCollection AddStacks(this IServiceCollection services) => services.AddSingleton<DeployStackOperation>().AddSingleton<RemoveStackOperation>().AddSingleton<RollBackStackOperation>().AddSingleton<StackAdmissionChecks>().AddSingleton<StopStackOperation>().AddSingleton<IApiRoutes, StackRoutes>();
+}

@@ -1,0 +1,35 @@
+using Gantry.Manager.Operations;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>Stops all tasks of a stack but keeps everything else, or starts them again.</summary>
+internal sealed class StopStackOperation(ControlOperationExecutor run)
+{
+    /// <param name="stop">False starts it again.</param>
+    public ValueTask<StackChangeReport> RunAsync(string name, bool stop, StackEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+        run.RunAsync(context => Apply(context, name, stop, condition), actor, dryRun, ct);
+
+    internal static StackChangeOutcome Apply(ChangeContext context, string name, bool stop, StackEtagPrecondition condition)
+    {
+        if (context.Tx.State.FindStack(name) is not { } stack)
+            return NotFoundErrors.OfStack(name);
+        if (condition.Refuse(name, stack) is { } stale)
+            return new StackChangeOutcome.PreconditionFailed(stale);
+        if (stack.IsRemoved)
+            return new StackChangeOutcome.Rejected($"Stack '{name}' is being removed. Deploy it again to bring it back.");
+
+        if (stack.IsStopped == stop)
+            return context.Unchanged(name, service: null, $"Stack '{name}' is already {(stop ? "stopped" : "started")}.");
+
+        context.Tx.Put(stack with { IsStopped = stop, UpdatedAt = context.Now, UpdatedBy = context.Actor.Name });
+        var kind = stop ? DeploymentTrigger.Stop : DeploymentTrigger.Start;
+        var deployment = context.Begin(kind, name, null, stack.Revision, stack.Revision);
+        context.RecordEvent(
+            stop ? EventType.StackStopping : EventType.StackStarting,
+            $"{context.Actor} {(stop ? "stopped" : "started")} stack {name}.",
+            name);
+        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id);
+    }
+}

@@ -1,0 +1,41 @@
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>
+/// Whether a deploy would change nothing: the files are the same, and nothing has changed since they were deployed.
+/// Pure.
+/// </summary>
+internal static class UnchangedDeployDetector
+{
+    public static bool IsSame(Snapshot state, Stack stack, PreparedStackDeployment request)
+    {
+        if (stack.IsRemoved || stack.IsStopped || IsRolledBack(stack) || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed)
+            return false;
+
+        // Compose returns all three sorted by name, whatever the order in the files.
+        var spec = request.Stack;
+        return deployed.Services.Select(CanonicalJson.HashOf).SequenceEqual(spec.Services.Select(CanonicalJson.HashOf))
+            && JsonWithoutDefaults.AreEqual(deployed.Networks, spec.Networks)
+            && JsonWithoutDefaults.AreEqual(deployed.Volumes, spec.Volumes)
+            && AreAsDeployed(state, stack, spec.Services, request.Prune);
+    }
+
+    private static bool IsRolledBack(Stack stack) => stack.Release is { Failure: not null } release && release.Revision == stack.Revision;
+
+    private static bool AreAsDeployed(Snapshot state, Stack stack, IReadOnlyList<ServiceSpec> specs, bool prune)
+    {
+        // The revision has not been applied yet, so there are no services to compare: they will match it.
+        if (stack.AppliedRevision != stack.Revision)
+            return true;
+
+        var present = state.ServicesOf(stack.Name).Where(s => s is { IsRemoved: false, OneOffOf: null }).ToDictionary(s => s.Name);
+        if (prune && present.Count > specs.Count)
+            return false;
+        return specs.All(s => present.TryGetValue(s.Name, out var service)
+            && service is { Overrides.IsEmpty: true, IsHalted: false, IsStopped: false, Rollback: null });
+    }
+}

@@ -1,0 +1,105 @@
+using Gantry.Manager.Features.Jobs;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>Forwards the streams of an exec session between a WebSocket and the worker that runs the command.</summary>
+internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
+{
+    public const string Protocol = "gantry.exec.v1";
+
+    private const int LongestProgram = 100;
+
+    private static readonly TimeSpan Goodbye = TimeSpan.FromSeconds(2);
+
+    public async Task RunAsync(HttpContext http, CancellationToken ct)
+    {
+        var task = Runnable(http);
+        if (!http.WebSockets.IsWebSocketRequest)
+            throw ApiProblemFactory.InvalidRequest($"Commands in containers need a WebSocket with sub-protocol {Protocol}: send an upgrade request, or use 'gantry exec'.");
+        if (!http.WebSockets.WebSocketRequestedProtocols.Contains(Protocol))
+            throw ApiProblemFactory.InvalidRequest($"The WebSocket must request sub-protocol {Protocol}.");
+
+        await using var worker = await api.Streams.OpenAsync(task.NodeId!.Value, id => new WorkerStreamRequest(id, WorkerStreamType.Exec, task.Id), ct);
+        using var socket = await http.WebSockets.AcceptWebSocketAsync(Protocol);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var line = new ExecStreamPair(socket, worker);
+        var typing = line.InAsync(start => AdmitAsync(http, task, start, ct), ending.Token);
+        var showing = line.OutAsync(ending.Token);
+        try
+        {
+            // The session ends when the client disconnects, but not when it only closes stdin.
+            await Task.WhenAny(showing, typing);
+            if (typing.IsCompletedSuccessfully && !showing.IsCompleted)
+                return;
+            await showing;
+            await line.CloseAsync(ending.Token);
+
+            // Cancelling the read aborts the connection, and the last data sent would be lost: wait for the client to
+            // close first.
+            await Task.WhenAny(typing, Task.Delay(Goodbye, api.Time, ending.Token));
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await worker.DisposeAsync();
+            await typing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await showing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await EndOpenAsync(task, http);
+        }
+    }
+
+    private async Task<string?> AdmitAsync(HttpContext http, ServiceTask task, ExecRequest start, CancellationToken ct)
+    {
+        if (start.User is { Length: > 0 } user && http.Caller.RefuseUse(StackHostPrivilegeDetector.OfUser(api.Store.Current, "--user", user)) is { } forbidden)
+        {
+            // For DeniedRequestRecorder: it is too late for status 403.
+            http.Features.Set(forbidden);
+            return forbidden.Reason;
+        }
+
+        await RecordAsync(task, start, http.Caller.Actor, ct);
+        return null;
+    }
+
+    // Only the program: its arguments may be passwords, and viewers read events.
+    private async Task RecordAsync(ServiceTask task, ExecRequest start, Actor actor, CancellationToken ct)
+    {
+        var program = start.Command is [{ } first, ..] ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(LongestProgram))}'" : "a command";
+        var name = TaskSlotQueries.GetName(api.Store.Current, task);
+        var begun = new ClusterEvent(api.Time.GetUtcNow(), EventType.TaskExec, $"{actor} started {program} in {name}.") { Stack = task.Stack, Service = task.Service, TaskId = task.Id, NodeId = task.NodeId, Actor = actor.Name, Address = actor.Address };
+        try
+        {
+            await api.Store.UpdateAsync(tx => tx.AddEvent(begun), ct);
+        }
+        catch (Exception unsaved) when (unsaved is StoreUnavailableException or StoreConflictException)
+        {
+            // Whoever has to free a full disk may need the command for it.
+        }
+    }
+
+    // Nobody else ends a container of 'gantry run -it' whose client was killed or lost its connection.
+    private async Task EndOpenAsync(ServiceTask task, HttpContext http)
+    {
+        if (api.Store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsOpen(service))
+            await jobs.CancelAsync(task.ServiceId, number: null, ServiceEtagPrecondition.None, http.Caller.Actor, dryRun: false, CancellationToken.None);
+    }
+
+    private ServiceTask Runnable(HttpContext http)
+    {
+        var state = api.Store.Current;
+        var task = state.TaskNamed(http.RouteText("task"));
+        if (state.FindRevision(task.ServiceId, task.Revision) is { } revision)
+            ApiProblemFactory.ThrowIf(http.Caller.RefuseUse(StackHostPrivilegeDetector.Of(state, task.Stack, task.Service, revision.Container)));
+        return task is { NodeId: not null, State: TaskState.Running } || (task.State == TaskState.Ready && state.Find(task.ServiceId) is { AwaitsClient: true })
+            ? task
+            : throw ApiProblemFactory.Refused($"Cannot run a command in {TaskSlotQueries.GetName(state, task)}, because it is {task.StateWord}, not running. Run 'gantry explain' to see why.");
+    }
+}

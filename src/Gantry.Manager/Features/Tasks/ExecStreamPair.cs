@@ -1,0 +1,115 @@
+using System.Buffers;
+using System.Net.WebSockets;
+using System.Text.Json;
+using Gantry.Model.Api;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>The two ends of one exec session: input from the client, output from the worker.</summary>
+internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
+{
+    private const int MostMessageBytes = 1 << 20;
+    private const int ChunkBytes = 16 << 10;
+
+    /// <summary>Returns when the client has disconnected, or has sent something that is not of the protocol.</summary>
+    /// <param name="starting">Awaited before the worker learns of the command. Returns why it must not run, or null.</param>
+    public async Task InAsync(Func<ExecRequest, Task<string?>> starting, CancellationToken ct)
+    {
+        var message = new ArrayBufferWriter<byte>(ChunkBytes);
+        try
+        {
+            while (true)
+            {
+                message.ResetWrittenCount();
+                var type = await ReceiveAsync(message, ct);
+                if (type == WebSocketMessageType.Close)
+                    return;
+                if (message.WrittenCount == 0)
+                    continue;
+                if (type == WebSocketMessageType.Text && CommandIn(message.WrittenSpan) is { } start && await starting(start) is { } refusal)
+                {
+                    await SendErrorAsync(refusal, ct);
+                    continue;
+                }
+
+                var frame = type == WebSocketMessageType.Text
+                    ? new ExecFrame(ExecChannel.Control, message.WrittenMemory)
+                    : new ExecFrame(ExecChannel.Stdin, message.WrittenMemory[1..]);
+                if (type == WebSocketMessageType.Text || message.WrittenSpan[0] == (byte)ExecChannel.Stdin)
+                    await frame.WriteToAsync(worker, ct);
+            }
+        }
+        catch (Exception ended) when (ended is WebSocketException or JsonException)
+        {
+            // The client disconnected without closing the WebSocket, or is no client of ours.
+        }
+    }
+
+    private static ExecRequest? CommandIn(ReadOnlySpan<byte> message) =>
+        JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage) is { Start: { } start and not { Attach: true, Command.Count: 0 } } ? start : null;
+
+    private Task SendErrorAsync(string error, CancellationToken ct) =>
+        socket.SendAsync(JsonSerializer.SerializeToUtf8Bytes(new ExecControlMessage(Error: error), ApiJsonContext.Default.ExecControlMessage), WebSocketMessageType.Text, endOfMessage: true, ct);
+
+    private async Task<WebSocketMessageType> ReceiveAsync(ArrayBufferWriter<byte> message, CancellationToken ct)
+    {
+        while (true)
+        {
+            var part = await socket.ReceiveAsync(message.GetMemory(ChunkBytes), ct);
+            message.Advance(part.Count);
+            if (part.MessageType == WebSocketMessageType.Close || part.EndOfMessage)
+                return part.MessageType;
+            if (message.WrittenCount > MostMessageBytes)
+                throw new WebSocketException(WebSocketError.InvalidMessageType, $"Message larger than {MostMessageBytes} bytes.");
+        }
+    }
+
+    /// <summary>Returns when the command has ended, after sending its exit code or why there is none.</summary>
+    public async Task OutAsync(CancellationToken ct)
+    {
+        var isEnded = false;
+        while (!isEnded && await NextAsync(ct) is { } frame)
+        {
+            if (frame.Channel == ExecChannel.Control)
+            {
+                await socket.SendAsync(frame.Payload, WebSocketMessageType.Text, endOfMessage: true, ct);
+                isEnded = JsonSerializer.Deserialize(frame.Payload.Span, ApiJsonContext.Default.ExecControlMessage) is { ExitCode: not null } or { Error: not null };
+                continue;
+            }
+
+            var bytes = new byte[frame.Payload.Length + 1];
+            bytes[0] = (byte)frame.Channel;
+            frame.Payload.CopyTo(bytes.AsMemory(1));
+            await socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, ct);
+        }
+
+        if (!isEnded)
+            await SendErrorAsync("The connection to the worker was lost before the command finished; it may still be running.", ct);
+    }
+
+    private async Task<ExecFrame?> NextAsync(CancellationToken ct)
+    {
+        try
+        {
+            return await ExecFrame.ReadFromAsync(worker, ct);
+        }
+        catch (Exception broken) when (broken is IOException or WorkerConnectionException)
+        {
+            return null;
+        }
+    }
+
+    public async Task CloseAsync(CancellationToken ct)
+    {
+        try
+        {
+            if (socket.State is WebSocketState.Open or WebSocketState.CloseReceived)
+                await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
+        }
+        catch (WebSocketException)
+        {
+            // The client has already received everything.
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning.Explaining;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>Adds the last lines of output to explanations, if the worker delivers them in time.</summary>
+internal sealed class ExplanationBuilder(ControlApiDependencies api)
+{
+    private const int Lines = 10;
+
+    // A user is waiting for the response, and the log lines are optional.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    public Task<Explanation> OfTaskAsync(HttpContext http, CancellationToken ct)
+    {
+        var state = api.Store.Current;
+        var task = state.TaskNamed(http.RouteText("task"));
+        var explanation = TaskExplainer.Of(state, task, api.Time.GetUtcNow()) with { Subject = TaskSlotQueries.GetName(state, task) };
+        return WithLinesAsync(explanation, task.State >= TaskState.Starting ? task : TaskExplanationDetailCollector.Predecessor(state, task), ct);
+    }
+
+    public Task<Explanation> OfServiceAsync(HttpContext http, CancellationToken ct)
+    {
+        var state = api.Store.Current;
+        var (explanation, task) = ServiceExplainer.Of(state, state.ServiceNamed(http.RouteText("service")), api.Time.GetUtcNow());
+        return WithLinesAsync(explanation, task, ct);
+    }
+
+    private async Task<Explanation> WithLinesAsync(Explanation explanation, ServiceTask? task, CancellationToken ct)
+    {
+        if (task is null || !TaskLogReader.HasOutput(task))
+            return explanation;
+
+        var lines = new List<string>();
+        using var patience = new CancellationTokenSource(Patience, api.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        try
+        {
+            await foreach (var line in new TaskLogReader(api.Store, api.Streams).ReadAsync(task, new TaskLogOptions(Tail: Lines), either.Token))
+                lines.Add(line.Text);
+        }
+        catch (Exception away) when (away is WorkerConnectionException or IOException || (away is OperationCanceledException && !ct.IsCancellationRequested))
+        {
+            // The explanation is useful without them.
+        }
+
+        return explanation with { LastLogLines = [.. lines.TakeLast(Lines)] };
+    }
+}

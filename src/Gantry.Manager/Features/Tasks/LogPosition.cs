@@ -1,0 +1,42 @@
+using Gantry.Model.Api;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>How far the output of one task was read, so that a new stream continues there.</summary>
+/// <param name="tail">How many of the last lines to read as long as none was read.</param>
+internal sealed class LogPosition(int? tail = null)
+{
+    private DateTimeOffset? _newest;
+    private int _linesThen;
+    private DateTimeOffset? _from;
+    private int _repeated;
+    private string? _problem;
+
+    /// <summary>Timestamp of when its worker last answered; null until it does while the output is followed.</summary>
+    public long? ReadableAt { get; set; }
+
+    /// <summary>Begins another stream. The engine's "since" is inclusive, so it repeats the lines of that time.</summary>
+    public TaskLogOptions Resume(TaskLogOptions range)
+    {
+        (_from, _repeated) = (_newest, _linesThen);
+        return _newest is null ? range with { Tail = tail } : range with { Since = _newest, Tail = null };
+    }
+
+    /// <returns>False for a line that was read before, and for a problem that is already reported.</returns>
+    public bool IsNew(LogLine line)
+    {
+        var known = _problem;
+        _problem = line.Stream == LogLine.OwnStream ? line.Text : null;
+        if (_problem is not null)
+            return _problem != known;
+
+        if (line.At < _from || (line.At == _from && _repeated-- > 0))
+            return false;
+        if (_newest is null || line.At > _newest)
+            (_newest, _linesThen) = (line.At, 0);
+        if (line.At == _newest)
+            _linesThen++;
+        return true;
+    }
+}

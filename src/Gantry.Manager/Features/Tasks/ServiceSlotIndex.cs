@@ -1,0 +1,49 @@
+using System.Runtime.CompilerServices;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>Which tasks of a service lists show, and which share a slot. Worked out once for all who watch, and for all changes of a burst.</summary>
+internal sealed class ServiceSlotIndex
+{
+    // The key is replaced whenever a task of the service changes.
+    private static readonly ConditionalWeakTable<object, ServiceSlotIndex> Known = [];
+
+    private readonly Service _service;
+    private readonly ILookup<(int Slot, NodeId Node), TaskId> _tasks;
+    private readonly HashSet<TaskId> _present;
+    private readonly HashSet<(int Slot, NodeId Node)> _slots;
+
+    private ServiceSlotIndex(Snapshot state, Service service)
+    {
+        _service = service;
+        _tasks = state.TasksOf(service.Id).ToLookup(TaskSlotQueries.GetSlot, t => t.Id);
+        var present = TaskSlotQueries.GetCurrentTasks(state, service).ToList();
+        _present = [.. present.Select(t => t.Id)];
+        _slots = [.. present.Select(TaskSlotQueries.GetSlot)];
+    }
+
+    public static ServiceSlotIndex Of(Snapshot state, Service service)
+    {
+        if (state.MarkOf(service.Id) is not { } mark)
+            return new ServiceSlotIndex(state, service);
+        if (Known.TryGetValue(mark, out var known) && ReferenceEquals(known._service, service))
+            return known;
+        var slots = new ServiceSlotIndex(state, service);
+        Known.AddOrUpdate(mark, slots);
+        return slots;
+    }
+
+    /// <summary>Whether lists of current tasks contain it.</summary>
+    public bool IsPresent(ServiceTask task) => _present.Contains(task.Id);
+
+    /// <summary>Whether the service still has its slot.</summary>
+    public bool HasSlotOf(ServiceTask task) => _slots.Contains(TaskSlotQueries.GetSlot(task));
+
+    /// <summary>All tasks that the slot of this one had.</summary>
+    public IEnumerable<TaskId> InSlotOf(ServiceTask task) => _tasks[TaskSlotQueries.GetSlot(task)];
+}

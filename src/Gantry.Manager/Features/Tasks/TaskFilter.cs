@@ -1,0 +1,62 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>Selects which tasks a list shows.</summary>
+internal sealed record TaskFilter(string? Stack, ServiceId? Service, NodeId? Node, EndedTaskInclusionMode History)
+{
+    public IEnumerable<ServiceTask> In(Snapshot state) =>
+        from service in ServicesIn(state).OrderBy(s => s.FullName, StringComparer.Ordinal)
+        from task in TasksOf(state, service)
+        where Concerns(task) && !IsEndedCommand(service, task)
+        select task;
+
+    public bool Concerns(ServiceTask task) =>
+        (Stack is null || task.Stack == Stack) &&
+        (Service is null || task.ServiceId == Service) &&
+        (Node is null || task.NodeId == Node);
+
+    public bool Shows(Snapshot state, ServiceTask task) =>
+        Concerns(task) && (History == EndedTaskInclusionMode.All || (state.Find(task.ServiceId) is { } service && !IsEndedCommand(service, task) && Shows(ServiceSlotIndex.Of(state, service), task)));
+
+    /// <summary>The ids of list items that a changed task affects: a new task of a slot replaces the one that was shown for it.</summary>
+    public IEnumerable<TaskId> Affected(Snapshot state, ServiceTask task) =>
+        History == EndedTaskInclusionMode.All || state.Find(task.ServiceId) is not { } service ? [task.Id] : ServiceSlotIndex.Of(state, service).InSlotOf(task).Append(task.Id);
+
+    // The task of 'gantry run' has no slot that would be refilled. It is listed with all tasks, or when asked for by name.
+    private bool IsEndedCommand(Service service, ServiceTask task) =>
+        Service is null && History != EndedTaskInclusionMode.All && service.OneOffOf is not null && task.HasEnded;
+
+    private IEnumerable<ServiceTask> TasksOf(Snapshot state, Service service) => History switch
+    {
+        EndedTaskInclusionMode.All => state.TasksOf(service.Id),
+        EndedTaskInclusionMode.None => TaskSlotQueries.GetCurrentTasks(state, service),
+        EndedTaskInclusionMode.OfSlots or _ => state.TasksOf(service.Id).Where(t => Shows(ServiceSlotIndex.Of(state, service), t)),
+    };
+
+    private bool Shows(ServiceSlotIndex slots, ServiceTask task) => History == EndedTaskInclusionMode.None ? slots.IsPresent(task) : slots.HasSlotOf(task);
+
+    private IEnumerable<Service> ServicesIn(Snapshot state)
+    {
+        if (Service is { } id)
+            return state.Find(id) is { } service ? [service] : [];
+        return Stack is { } stack ? state.ServicesOf(stack) : state.Services;
+    }
+}
+
+/// <summary>Which ended tasks a list includes.</summary>
+internal enum EndedTaskInclusionMode
+{
+    /// <summary>One task per slot.</summary>
+    None,
+
+    /// <summary>Also the previous tasks of these slots.</summary>
+    OfSlots,
+
+    /// <summary>Also the tasks of slots that are gone, for example after scaling down.</summary>
+    All,
+}

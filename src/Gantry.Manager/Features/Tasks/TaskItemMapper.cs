@@ -1,0 +1,47 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>Converts tasks to their API representation. Pure.</summary>
+internal static class TaskItemMapper
+{
+    public static TaskItem Of(Snapshot state, ServiceTask task)
+    {
+        var service = state.Find(task.ServiceId);
+        var node = TaskSlotQueries.FindNodeName(state, task);
+        return new TaskItem(
+            task.Id,
+            TaskSlotQueries.GetName(state, task),
+            task.Stack,
+            task.Service,
+            task.ServiceId,
+            task.Slot,
+            task.Revision,
+            state.FindRevision(task.ServiceId, task.Revision)?.Container.Image ?? "",
+            node,
+            // As in docker: a task that has ended or was replaced is not meant to run, though its record may still say so.
+            task.IsOver ? DesiredTaskState.Shutdown : task.Desired,
+            task.StateWord,
+            task.IsInService,
+            task.RestartCount,
+            service is null || task.IsOver ? [] : PublishedPortFormatter.Format(service, service.Spec),
+            task.CreatedAt,
+            GetStatus(task))
+        {
+            RestartsAt = IsRestarting(task) ? task.NotBefore : null,
+            Overrides = task.IsLive && service is { Overrides.IsEmpty: false } ? [.. ServiceOverrideFormatter.Of(service)] : [],
+            LostAt = task.HasEnded ? null : task.LostAt,
+            NodeProblem = NodeLossTracker.UnheardOn(state, task)?.Problem,
+        };
+    }
+
+    /// <summary>The observed status as people see it: a task between two attempts waits for a time, not for a node.</summary>
+    public static ObservedTaskStatus GetStatus(ServiceTask task) =>
+        IsRestarting(task) ? task.Observed with { Message = $"Restarts at {task.NotBefore:HH:mm:ss} UTC." } : task.Observed;
+
+    private static bool IsRestarting(ServiceTask task) =>
+        task is { NodeId: null, NotBefore: not null } && task.Observed.Message == TaskStatusMessages.NoNodeYet;
+}

@@ -1,0 +1,22 @@
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>Defines the watchable lists for tasks, and the changes that affect them.</summary>
+internal static class TaskLists
+{
+    public static WatchableList<TaskItem> Create(TaskFilter filter) => new(
+        state => filter.In(state).Select(t => TaskItemMapper.Of(state, t)),
+        item => item.Id.ToString(),
+        (state, id) => state.Find(TaskId.Parse(id)) is { } task && filter.Shows(state, task) ? TaskItemMapper.Of(state, task) : null,
+        (state, change) => change is ObjectChange.Of<ServiceTask> { Latest: var task } && filter.Concerns(task) ? filter.Affected(state, task).Select(id => id.ToString()) : [],
+        ApiJsonContext.Default.ListResponseTaskItem,
+        ApiJsonContext.Default.WatchEventTaskItem)
+    {
+        PartFor = (_, item, caller) => caller.MaySee(item.Stack) ? item : null,
+    };
+}

@@ -1,0 +1,180 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>
+/// Merges the output of several tasks: past lines ordered by time, then new lines as they arrive. When a worker
+/// restarts, its tasks are read on from where they were.
+/// </summary>
+/// <param name="tasksOf">The tasks to read; null when none is left that could write.</param>
+internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimeProvider time, Func<Snapshot, IReadOnlyList<ServiceTask>?> tasksOf)
+{
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MostRetry = TimeSpan.FromSeconds(10);
+
+    /// <summary>A worker restarts faster than this, and nothing is missing then: only longer interruptions are reported.</summary>
+    private static readonly TimeSpan RestartsWithin = TimeSpan.FromSeconds(10);
+
+    private readonly Dictionary<TaskId, LogPosition> _positions = [];
+    private readonly HashSet<TaskId> _read = [];
+
+    public async IAsyncEnumerable<LogLine> ReadAsync(TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var tasks = (tasksOf(store.Current) ?? []).Where(TaskLogReader.HasOutput).ToList();
+        await foreach (var line in PastAsync(tasks, range with { Follow = false }, ct))
+            yield return line;
+        _read.UnionWith(tasks.Where(t => t.HasEnded).Select(t => t.Id));
+        if (!range.Follow)
+            yield break;
+
+        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var lines = Channel.CreateBounded<LogLine>(new BoundedChannelOptions(1_000) { SingleReader = true });
+        var feeding = FeedAsync(range, lines.Writer, leaving.Token);
+        try
+        {
+            await foreach (var line in lines.Reader.ReadAllAsync(ct))
+                yield return line;
+        }
+        finally
+        {
+            await leaving.CancelAsync();
+            await feeding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async IAsyncEnumerable<LogLine> PastAsync(List<ServiceTask> tasks, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var next = new PriorityQueue<(TaskId Id, IAsyncEnumerator<LogLine> Lines), DateTimeOffset>();
+        var open = new List<IAsyncEnumerator<LogLine>>();
+        try
+        {
+            foreach (var task in tasks)
+                _positions[task.Id] = new LogPosition(range.Tail);
+
+            // In parallel: an unresponsive node causes a wait, and may have many of the tasks.
+            open.AddRange(tasks.Select(task => SafelyAsync(task, range, ct).GetAsyncEnumerator(ct)));
+            var isAny = await Task.WhenAll(open.Select(lines => lines.MoveNextAsync().AsTask()));
+            for (var i = 0; i < tasks.Count; i++)
+            {
+                if (isAny[i])
+                    next.Enqueue((tasks[i].Id, open[i]), open[i].Current.At);
+            }
+
+            while (next.TryDequeue(out var source, out _))
+            {
+                if (_positions[source.Id].IsNew(source.Lines.Current))
+                    yield return source.Lines.Current;
+                if (await source.Lines.MoveNextAsync())
+                    next.Enqueue(source, source.Lines.Current.At);
+            }
+        }
+        finally
+        {
+            foreach (var lines in open)
+                await lines.DisposeAsync();
+        }
+    }
+
+    private async Task FeedAsync(TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
+    {
+        var pumps = new Dictionary<TaskId, Task>();
+        try
+        {
+            while (true)
+            {
+                var state = store.Current;
+                var tasks = tasksOf(state);
+
+                // Also those that ended since their past lines were read.
+                var known = (tasks ?? []).Select(t => t.Id).Union(_positions.Keys).Select(state.Find).OfType<ServiceTask>();
+                foreach (var task in known.Where(t => TaskLogReader.HasOutput(t) && !pumps.ContainsKey(t.Id) && !_read.Contains(t.Id)))
+                    pumps[task.Id] = PumpAsync(task, _positions.GetValueOrDefault(task.Id) ?? new LogPosition(), range, lines, ct);
+                var running = pumps.Values.Where(p => !p.IsCompleted).ToList();
+                if (tasks is null && running.Count == 0)
+                    return;
+                await Task.WhenAny([store.ChangedAsync(state.Revision, ct), .. running]);
+                ct.ThrowIfCancellationRequested();
+            }
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            // The reader has disconnected.
+        }
+        finally
+        {
+            await Task.WhenAll(pumps.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            lines.TryComplete();
+        }
+    }
+
+    /// <summary>Reads the output of a task until the task has ended, however often its worker is away.</summary>
+    private async Task PumpAsync(ServiceTask task, LogPosition position, TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
+    {
+        // Whether it has ended is checked before reading: what it wrote until then is complete afterwards.
+        var delay = FirstRetry;
+        while (store.Current.Find(task.Id) is { } known && TaskLogReader.HasOutput(known))
+        {
+            if (await ReadOnAsync(known, position, range, lines, ct))
+                delay = FirstRetry;
+            if (known.HasEnded || time.GetUtcNow() >= range.Until)
+                return;
+            await Task.Delay(delay, time, ct);
+            delay = delay * 2 < MostRetry ? delay * 2 : MostRetry;
+        }
+    }
+
+    /// <summary>Reads until the stream ends: with the task, or because its worker restarts.</summary>
+    /// <returns>Whether there was new output.</returns>
+    private async Task<bool> ReadOnAsync(ServiceTask task, LogPosition position, TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
+    {
+        var (hasNew, hasFailed) = (false, false);
+        await foreach (var line in SafelyAsync(task, position.Resume(range), ct))
+        {
+            hasFailed = line.Stream == LogLine.OwnStream;
+            if (!hasFailed)
+                position.ReadableAt = time.GetTimestamp();
+            else if (!task.HasEnded && position.ReadableAt is { } since && time.GetElapsedTime(since) < RestartsWithin)
+                continue;
+            if (!position.IsNew(line))
+                continue;
+            await lines.WriteAsync(line, ct);
+            hasNew |= !hasFailed;
+        }
+
+        if (!hasFailed)
+            position.ReadableAt = time.GetTimestamp();
+        return hasNew;
+    }
+
+    // An unreachable node must not hide the output of the others: one line reports it instead.
+    private async IAsyncEnumerable<LogLine> SafelyAsync(ServiceTask task, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    {
+        await using var lines = logs.ReadAsync(task, range, ct).GetAsyncEnumerator(ct);
+        while (true)
+        {
+            LogLine line;
+            string? trouble = null;
+            try
+            {
+                if (!await lines.MoveNextAsync())
+                    yield break;
+                line = lines.Current;
+            }
+            catch (Exception broken) when (broken is WorkerConnectionException or IOException)
+            {
+                trouble = broken.Message;
+                line = new LogLine(task.Name, LogLine.OwnStream, time.GetUtcNow(), trouble);
+            }
+
+            yield return line;
+            if (trouble is not null)
+                yield break;
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>Reads the output of one task; its worker gets it from the engine.</summary>
+internal sealed class TaskLogReader(StateStore store, WorkerStreamOpener streams)
+{
+    /// <summary>Whether there is a container whose output can be read.</summary>
+    public static bool HasOutput(ServiceTask task) =>
+        task is { NodeId: not null, State: >= TaskState.Starting, Observed.IsContainerGone: false };
+
+    /// <exception cref="WorkerConnectionException">Its worker cannot be reached.</exception>
+    /// <exception cref="IOException">The connection to its worker was interrupted within a line.</exception>
+    public async IAsyncEnumerable<LogLine> ReadAsync(ServiceTask task, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var name = TaskSlotQueries.GetName(store.Current, task);
+        if (task.NodeId is not { } node)
+            yield break;
+        ThrowIfDown(store.Current, node, name);
+        await using var stream = await streams.OpenAsync(node, id => new WorkerStreamRequest(id, WorkerStreamType.Logs, task.Id) { Logs = range }, ct);
+        using var reader = new StreamReader(stream);
+        while (await reader.ReadLineAsync(ct) is { } text)
+        {
+            if (text.Length > 0 && Parse(text) is { } line)
+                yield return line with { Task = name };
+        }
+    }
+
+    private static LogLine? Parse(string text)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(text, ApiJsonContext.Default.LogLine);
+        }
+        catch (JsonException partial)
+        {
+            throw new IOException("The connection to the worker was interrupted.", partial);
+        }
+    }
+
+    // Return a line with the reason instead of waiting for a worker that is known to be unreachable.
+    private static void ThrowIfDown(Snapshot state, NodeId id, string task)
+    {
+        if (state.Find(id) is { State: NodeState.Down or NodeState.Unknown } node)
+            throw new WorkerConnectionException($"Node {node.Name}, which has the logs of {task}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable.");
+    }
+}

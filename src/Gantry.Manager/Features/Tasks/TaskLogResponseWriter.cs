@@ -1,0 +1,104 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>Streams logs over HTTP, one JSON document per line, until the client disconnects or the last task ends.</summary>
+internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
+{
+    private const int MostLines = 1_000_000;
+
+    /// <summary>In bytes.</summary>
+    private const int MostUnsent = 64 << 10;
+
+    public static (string, string)[] Query { get; } =
+    [
+        ("follow", "If true, keeps streaming new output."),
+        ("since", "Only return log lines from this time on."),
+        ("until", "Only return log lines before this time."),
+        ("tail", "Number of lines to return from the end of each task's logs (default: all lines)."),
+    ];
+
+    public Task OfTaskAsync(HttpContext http, CancellationToken ct)
+    {
+        var state = api.Store.Current;
+        var task = state.TaskNamed(http.RouteText("task"));
+        if (task is { HasEnded: true, Observed.IsContainerGone: true })
+            throw ApiProblemFactory.LogsGone($"The logs of {TaskSlotQueries.GetName(state, task)} were deleted with its container; the task ended at {task.EndedAt ?? task.Observed.At:yyyy-MM-ddTHH:mm:ssZ}. Only the last two tasks of a slot keep their logs.");
+
+        // An ended task writes nothing more, so following stops.
+        var isFirst = true;
+        return WriteAsync(
+            http,
+            now =>
+            {
+                var found = now.Find(task.Id);
+                var mayWrite = found is { HasEnded: false } || (found is not null && isFirst);
+                isFirst = false;
+                return mayWrite ? [found!] : null;
+            },
+            ct);
+    }
+
+    public Task OfServiceAsync(HttpContext http, CancellationToken ct)
+    {
+        var service = api.Store.Current.ServiceNamed(http.RouteText("service"));
+        var run = http.QueryNumber("run", int.MaxValue);
+        if (run is { } number && api.Store.Current.FindRun(service.Id, number) is null)
+            throw ApiProblemFactory.NotFound($"{service.FullName} has no run {number}, or it is no longer stored. List the runs with 'gantry job history {service.FullName}'.");
+        return WriteAsync(http, now => TasksOf(now, service.Id, run), ct);
+    }
+
+    public Task OfStackAsync(HttpContext http, CancellationToken ct)
+    {
+        var stack = api.Store.Current.StackNamed(http.RouteText("name")).Name;
+        return WriteAsync(http, now => now.FindStack(stack) is null ? null : [.. now.ServicesOf(stack).SelectMany(s => now.TasksOf(s.Id))], ct);
+    }
+
+    /// <param name="run">Null: of all runs, or of a service that is no job.</param>
+    private static List<ServiceTask>? TasksOf(Snapshot state, ServiceId id, int? run) =>
+        state.Find(id) is null ? null : [.. state.TasksOf(id).Where(t => run is null || t.Run == run)];
+
+    private async Task WriteAsync(HttpContext http, Func<Snapshot, IReadOnlyList<ServiceTask>?> tasksOf, CancellationToken ct)
+    {
+        var range = new TaskLogOptions(http.QueryFlag("follow"), http.QueryTime("since"), http.QueryTime("until"), http.QueryNumber("tail", MostLines));
+        var logs = new TaskLogMerger(api.Store, new TaskLogReader(api.Store, api.Streams), api.Time, tasksOf);
+        http.Response.ContentType = "application/x-ndjson";
+        http.Response.Headers["X-Accel-Buffering"] = "no";
+        if (range.Follow)
+            await http.Response.Body.FlushAsync(ct);
+        await using var lines = logs.ReadAsync(range, ct).GetAsyncEnumerator(ct);
+        await WriteAsync(lines, http.Response.BodyWriter, ct);
+    }
+
+    /// <summary>Sends together what is there together: containers write thousands of lines a second.</summary>
+    private static async Task WriteAsync(IAsyncEnumerator<LogLine> lines, PipeWriter writer, CancellationToken ct)
+    {
+        var unsent = 0;
+        while (true)
+        {
+            var next = lines.MoveNextAsync();
+            if (unsent > 0 && (!next.IsCompleted || unsent >= MostUnsent))
+            {
+                await writer.FlushAsync(ct);
+                unsent = 0;
+            }
+
+            if (!await next)
+                return;
+            var line = JsonSerializer.SerializeToUtf8Bytes(lines.Current, ApiJsonContext.Default.LogLine);
+            writer.Write(line);
+            writer.Write("\n"u8);
+            unsent += line.Length;
+        }
+    }
+}

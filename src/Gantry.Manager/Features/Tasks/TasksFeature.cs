@@ -1,0 +1,10 @@
+using Gantry.Manager.Transport;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Tasks;
+
+/// <summary>Registers the operations and routes of this folder.</summary>
+internal static class TasksFeature
+{
+    public static IServiceCollection AddTasks(this IServiceCollection services) => services.AddSingleton<ExecBridge>().AddSingleton<IApiRoutes, TaskRoutes>();
+}

@@ -1,0 +1,84 @@
+using Gantry.Manager.Features.Tasks;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Telemetry;
+
+/// <summary>Resource usage: of each task now, and of services, nodes and the cluster over time.</summary>
+internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRoutes
+{
+    private static readonly TimeSpan Shortest = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan Usual = TimeSpan.FromHours(1);
+
+    private static readonly (string, string) Last = ("last", "How much history to return, from 1m to 24h (default: 1h).");
+
+    public void Map(ApiRouteTable routes)
+    {
+        var history = api.Usages.History;
+        routes.Read("/v1/usage", "Returns the resource usage of the cluster over time: the sum of its nodes.", http => history.OfCluster(Asked(http)), ApiJsonContext.Default.ResourceUsageHistory, Last);
+        routes.Read(
+            "/v1/nodes/{node}/usage",
+            "Returns the resource usage of a node over time, including processes that do not belong to its tasks.",
+            http => history.Of(api.Store.Current.NodeNamed(http.RouteText("node")).Id, Asked(http)),
+            ApiJsonContext.Default.ResourceUsageHistory,
+            Last);
+        routes.Read(
+            "/v1/services/{service}/usage",
+            "Returns the resource usage of a service over time: the sum of its tasks.",
+            http => history.Of(api.Store.Current.ServiceNamed(http.RouteText("service")).Id, Asked(http)),
+            ApiJsonContext.Default.ResourceUsageHistory,
+            Last);
+        routes.Read(
+            AccessLevel.Read,
+            StackScopedRoleAccess.Filtered,
+            "/v1/usage/services",
+            "Returns the resource usage of every service in the last ten seconds, and its CPU usage in the last hour.",
+            (http, _) => Task.FromResult(OfServices(http.Caller)),
+            ApiJsonContext.Default.ListResponseServiceResourceUsage);
+        routes.Read(
+            AccessLevel.Read,
+            StackScopedRoleAccess.Filtered,
+            "/v1/usage/tasks",
+            "Current resource usage of running tasks. The field 'missing' lists the nodes that did not respond.",
+            (http, ct) => OfTasksAsync(http, ct),
+            ApiJsonContext.Default.ListResponseTaskResourceUsage,
+            ("stack", "Only return tasks of this stack."),
+            ("service", "Only return tasks of this service."));
+    }
+
+    private static TimeSpan Asked(HttpContext http) => http.QueryDuration("last", Shortest, ResourceUsageSeries.Longest) ?? Usual;
+
+    private ListResponse<ServiceResourceUsage> OfServices(Caller caller)
+    {
+        var (state, history) = (api.Store.Current, api.Usages.History);
+        var usages = from service in state.Services
+                     where caller.MaySee(service.Stack)
+                     orderby service.FullName
+                     select new ServiceResourceUsage(service.Id, service.FullName, state.TasksOf(service.Id).Count(t => t.State == TaskState.Running && t.IsLive), history.Latest(service.Id))
+                     {
+                         CpuLastHour = history.CpuLastHour(service.Id),
+                     };
+        return new ListResponse<ServiceResourceUsage>([.. usages], state.Revision.ToString());
+    }
+
+    private async Task<ListResponse<TaskResourceUsage>> OfTasksAsync(HttpContext http, CancellationToken ct)
+    {
+        var (state, caller) = (api.Store.Current, http.Caller);
+        var stack = http.QueryText("stack") is { } name ? state.StackNamed(name).Name : null;
+        ServiceId? service = http.QueryText("service") is { } text ? state.ServiceNamed(text, caller).Id : null;
+        var there = new TaskFilter(stack, service, Node: null, EndedTaskInclusionMode.All).In(state).Where(t => !t.HasEnded && caller.MaySee(t.Stack)).ToList();
+        var filled = there.Where(t => t.IsLive).Select(SlotOf).ToHashSet();
+
+        // A lost task whose slot has been refilled does not count as missing.
+        return await new TaskUsageCollector(api.Store, api.Streams, api.Time).ReadAsync(there.FindAll(t => !t.IsLost || !filled.Contains(SlotOf(t))), ct);
+    }
+
+    // For a global service, the node is the slot.
+    private static (ServiceId Service, int Slot, NodeId? Node) SlotOf(ServiceTask task) => (task.ServiceId, task.Slot, task.Slot == 0 ? task.NodeId : null);
+}

@@ -1,0 +1,152 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Users;
+
+namespace Gantry.Manager.Features.Users;
+
+/// <summary>Creates, checks and revokes what users prove their identity with.</summary>
+internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, IdGenerator ids, TimeProvider time)
+{
+    private const int SecretBytes = 32;
+    private static readonly TimeSpan LeastLife = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MostLife = TimeSpan.FromDays(730);
+    private static readonly TimeSpan SessionLife = TimeSpan.FromDays(7);
+    private static readonly TimeSpan UsePrecision = TimeSpan.FromMinutes(5);
+
+    /// <summary>Between the clocks of the signer and this server.</summary>
+    private static readonly TimeSpan MostSkew = TimeSpan.FromMinutes(5);
+
+    private readonly RequestReplayGuard _nonces = new(2 * MostSkew);
+
+    private readonly string _firstUserCode = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(10));
+
+    /// <summary>With which the first user is created; null when there are users already. Until the server restarts.</summary>
+    public string? FirstUserCode => store.Current.Users.Any() ? null : _firstUserCode;
+
+    /// <returns>Null when the text is not, or no longer, that of a credential.</returns>
+    public Caller? Authenticate(EncodedCredential text) =>
+        store.Current.Find(text.Id) is { } known && known.Kind == text.Kind && CryptographicOperations.FixedTimeEquals([.. known.SecretHash], HashOf(text.Secret))
+            ? UserAccessResolver.Of(store.Current, known, time.GetUtcNow())
+            : null;
+
+    /// <param name="path">With the query, as it was sent.</param>
+    /// <returns>Null when the signature is not that of a valid access key, or was used before.</returns>
+    public Caller? Authenticate(RequestSignature signature, string method, string path)
+    {
+        var now = time.GetUtcNow();
+        if (store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } known || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MostSkew)
+            return null;
+        return signature.IsBy(Encoding.ASCII.GetString(box.Open([.. known.Secret])), method, path) && _nonces.Add($"{signature.Key} {signature.Nonce}", now)
+            ? UserAccessResolver.Of(store.Current, known, now)
+            : null;
+    }
+
+    /// <param name="signature">HMAC-SHA-256 of the body with the text of the access key, hexadecimal.</param>
+    /// <returns>Null when the signature is not that of a valid access key.</returns>
+    public Caller? Authenticate(CredentialId key, string signature, ReadOnlySpan<byte> body)
+    {
+        if (store.Current.Find(key) is not { Kind: CredentialKind.AccessKey } known)
+            return null;
+        var text = new EncodedCredential(known.Kind, known.Id, Encoding.ASCII.GetString(box.Open([.. known.Secret])));
+        var expected = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{text}"), body));
+        return CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(expected), Encoding.ASCII.GetBytes(signature)) ? UserAccessResolver.Of(store.Current, known, time.GetUtcNow()) : null;
+    }
+
+    /// <summary>What the holder of a credential may do now; null when they may not use it any more.</summary>
+    public Caller? Now(CredentialId id) => store.Current.Find(id) is { } known ? UserAccessResolver.Of(store.Current, known, time.GetUtcNow()) : null;
+
+    /// <summary>Remembers that a credential is in use.</summary>
+    public async ValueTask RecordUseAsync(CredentialId id, CancellationToken ct)
+    {
+        var now = time.GetUtcNow();
+        if (store.Current.Find(id) is not { } known || (known.LastUsedAt is { } last && now - last < UsePrecision))
+            return;
+        try
+        {
+            await store.UpdateAsync(
+                tx =>
+                {
+                    if (tx.State.Find(id) is { } still)
+                        tx.Put(still with { LastUsedAt = now });
+                },
+                ct);
+        }
+        catch (Exception unsaved) when (unsaved is StoreUnavailableException or StoreConflictException)
+        {
+            // A full disk is no reason to refuse whoever wants to look.
+        }
+    }
+
+    /// <returns>The credential and its text, which is never shown again.</returns>
+    public async ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> CreateAsync(string user, CreateCredentialRequest request, Actor actor, bool dryRun, CancellationToken ct)
+    {
+        if (request.Kind is not (CredentialKind.Token or CredentialKind.AccessKey))
+            return Refused("Only tokens and access keys can be created. To start a session, log in.");
+        if (TimeSpan.FromSeconds(request.LifeSeconds) is var life && (life < LeastLife || life > MostLife))
+            return Refused("A token must be valid for 1 minute to 730 days.");
+        if (request.Name is not { Length: > 0 and <= 63 })
+            return Refused("A token needs a name of up to 63 characters that says what it is for.");
+        return await AddAsync(user, request.Kind, request.Name, request.Roles ?? [], life, actor, EventType.CredentialCreated, dryRun, ct);
+    }
+
+    /// <summary>Checks a password, and creates a session or token.</summary>
+    /// <returns>Null when the name or the password is wrong.</returns>
+    public async ValueTask<(Credential, EncodedCredential)?> LogInAsync(LoginRequest request, string from, CancellationToken ct)
+    {
+        if (!await Task.Run(() => PasswordHasher.Matches(request.Password, store.Current.FindUser(request.User)?.PasswordHash), ct))
+            return null;
+        var kind = request.Browser ? CredentialKind.Session : CredentialKind.Token;
+        var life = request.Browser ? SessionLife : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifeSeconds);
+        var made = await AddAsync(request.User, kind, request.Name ?? from, [], life, new Actor(request.User, from), EventType.UserLoggedIn, dryRun: false, ct);
+        return made is ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded(var result) ? result : null;
+    }
+
+    public ValueTask<ObjectChangeOutcome<Credential>> RevokeAsync(CredentialId id, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync<ObjectChangeOutcome<Credential>>(
+            tx =>
+            {
+                if (tx.State.Find(id) is not { } known)
+                    return new ObjectChangeOutcome<Credential>.NotFound($"Token '{id}' not found. List tokens with 'gantry token ls'.");
+                tx.Remove(known);
+                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.CredentialRevoked, $"{actor} revoked {known.Name} of {known.User}.") { Actor = actor.Name, Address = actor.Address });
+                return new ObjectChangeOutcome<Credential>.Succeeded(known);
+            },
+            dryRun,
+            ct);
+
+    private ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> AddAsync(
+        string user, CredentialKind kind, string name, IReadOnlyList<RoleGrant> roles, TimeSpan life, Actor actor, string type, bool dryRun, CancellationToken ct)
+    {
+        var text = new EncodedCredential(kind, ids.NextCredential(), Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes)));
+        var now = time.GetUtcNow();
+        var made = new Credential(text.Id, kind, user, name, now, now + life)
+        {
+            Roles = roles,
+            SecretHash = HashOf(text.Secret),
+            Secret = kind == CredentialKind.AccessKey ? box.Seal(Encoding.ASCII.GetBytes(text.Secret)) : [],
+        };
+        return store.UpdateAsync<ObjectChangeOutcome<(Credential, EncodedCredential)>>(
+            tx =>
+            {
+                if (tx.State.FindUser(user) is null)
+                    return Refused($"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'.");
+                foreach (var old in tx.State.Credentials.Where(c => c.ExpiresAt <= now).ToList())
+                    tx.Remove(old);
+                tx.Put(made);
+                tx.AddEvent(new ClusterEvent(now, type, type == EventType.UserLoggedIn ? $"{user} logged in from {name}." : $"{actor} created {name} for {user}, valid until {made.ExpiresAt:u}.") { Actor = actor.Name, Address = actor.Address });
+                return new ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded((made, text));
+            },
+            dryRun,
+            ct);
+    }
+
+    private static ObjectChangeOutcome<(Credential, EncodedCredential)> Refused(string reason) => new ObjectChangeOutcome<(Credential, EncodedCredential)>.Rejected(reason);
+
+    private static byte[] HashOf(string secret) => SHA256.HashData(Encoding.ASCII.GetBytes(secret));
+}

@@ -1,0 +1,88 @@
+using System.Globalization;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Users;
+
+/// <summary>
+/// Records which user tried what they may not do. The first attempt is recorded at once, further ones of the same kind are
+/// counted: somebody who tries for two weeks must not push all other events out of the store.
+/// </summary>
+internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
+{
+    private const int LongestPath = 200;
+
+    /// <summary>Between the first event and the next one. Doubles with each that follows, to about a dozen events for the first day.</summary>
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan LongestPause = TimeSpan.FromDays(1);
+
+    /// <summary>Attempts since the last event, by user and route, and who made the last one.</summary>
+    private readonly Dictionary<(string User, string Route), (int Count, Actor Last)> _repeated = [];
+
+    public async Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        await next(http);
+
+        // Nodes are recorded by DeniedNodeRequestRecorder.
+        var isDenied = http.Response.StatusCode == StatusCodes.Status403Forbidden || http.Features.Get<StackChangeOutcome.Forbidden>() is not null;
+        if (isDenied && http.Features.Get<Caller>() is { Node: null } caller && http.GetEndpoint()?.DisplayName is { } route)
+            await RecordAsync(caller.Actor, route, http.Request.Method, http.Request.Path.ToUriComponent());
+    }
+
+    /// <param name="route">The method and pattern of the route.</param>
+    public async Task RecordAsync(Actor actor, string route, string method, string path)
+    {
+        var key = (actor.Name, route);
+        lock (_repeated)
+        {
+            if (_repeated.TryGetValue(key, out var known))
+            {
+                _repeated[key] = (known.Count + 1, actor);
+                return;
+            }
+
+            _repeated.Add(key, (0, actor));
+        }
+
+        await WriteAsync(actor, $"{actor} is not allowed to {method} {(path.Length > LongestPath ? path[..LongestPath] + "…" : path)}: refused.");
+        _ = CountAsync(key);
+    }
+
+    /// <summary>Runs until there was no attempt for a whole pause.</summary>
+    private async Task CountAsync((string User, string Route) key)
+    {
+        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        {
+            await Task.Delay(pause, time);
+            (int Count, Actor Last) repeated;
+            lock (_repeated)
+            {
+                repeated = _repeated[key];
+                _repeated[key] = repeated with { Count = 0 };
+                if (repeated.Count == 0)
+                {
+                    _repeated.Remove(key);
+                    return;
+                }
+            }
+
+            await WriteAsync(repeated.Last, string.Create(CultureInfo.InvariantCulture, $"{key.User} is not allowed to {key.Route}: refused {repeated.Count} more times in {pause.TotalMinutes:0} min."));
+        }
+    }
+
+    private async Task WriteAsync(Actor actor, string message)
+    {
+        try
+        {
+            await store.UpdateAsync(
+                tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.RequestRefused, message) { Actor = actor.Name, Address = actor.Address }), CancellationToken.None);
+        }
+        catch (Exception unsaved) when (unsaved is StoreUnavailableException or ObjectDisposedException)
+        {
+            // The request was refused all the same.
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Users;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Users;
+
+/// <summary>
+/// Authenticates requests. On the socket, file permissions decide: root and the group gantry have access, and a token limits
+/// it. Over the network, users need a token or the cookie of a session, and nodes their certificate.
+/// </summary>
+internal sealed class RequestAuthenticator(AdminToken token, CredentialOperations credentials, NodeAuthenticator certificates)
+{
+    private const string Scheme = "Bearer ";
+
+    /// <exception cref="ApiProblemException">The client's certificate is invalid; the message tells it why.</exception>
+    public Caller? Of(HttpContext http)
+    {
+        if (http.Connection.LocalIpAddress is null && http.Request.Headers.Authorization.Count == 0)
+            return new Caller("local", AccessLevel.Admin);
+        return http.Request.Headers.Authorization.Count > 0 || http.Request.Cookies.ContainsKey(SessionCookie.Name) ? OfUser(http) : OfNode(http);
+    }
+
+    /// <returns>Null when the token or cookie is not, or no longer, valid.</returns>
+    public Caller? OfUser(HttpContext http)
+    {
+        var header = http.Request.Headers.Authorization.ToString();
+        if (RequestSignature.TryParse(header, out var signature))
+        {
+            http.Features.Set(signature);
+            return credentials.Authenticate(signature, http.Request.Method, $"{http.Request.Path.ToUriComponent()}{http.Request.QueryString}");
+        }
+
+        if (header.Length > 0)
+            return header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? OfToken(header[Scheme.Length..].Trim()) : null;
+        return SessionCookie.Of(http.Request) is { } session ? credentials.Authenticate(session) : null;
+    }
+
+    private Caller? OfNode(HttpContext http) => http.Connection.ClientCertificate is { } certificate
+        ? certificates.Of(certificate) switch
+        {
+            NodeAuthenticationResult.AuthenticatedNode(var node, var authority) => new Caller($"node {node}", AccessLevel.Node) { Node = node, Authority = authority },
+            NodeAuthenticationResult.AuthenticationFailed(var reason) => throw ApiProblemFactory.Forbidden(reason),
+            var other => throw new InvalidOperationException($"Unexpected authentication result: {other}."),
+        }
+        : null;
+
+    private Caller? OfToken(string text) =>
+        EncodedCredential.TryParse(text, out var known) ? known.Kind == CredentialKind.Token ? credentials.Authenticate(known) : null
+        : token.Matches(text) ? new Caller("admin", AccessLevel.Admin)
+        : null;
+}

@@ -1,0 +1,207 @@
+using System.Collections.ObjectModel;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Gantry.Manager.Features.Users;
+
+/// <summary>Decides whether a request may reach its route. No other code does.</summary>
+/// <param name="refused">
+/// Called with the node that tried to access something of another: first the kind of object, then the object itself.
+/// </param>
+internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, CredentialOperations credentials, StateStore store, TimeProvider time, Action<NodeId, string, string> refused)
+{
+    /// <summary>How soon an open stream ends after its user lost the right to it.</summary>
+    private static readonly TimeSpan RecheckEvery = TimeSpan.FromSeconds(2);
+
+    /// <summary>Logins and join requests are short, and anybody can send them.</summary>
+    private const int MostPublicBytes = 64 << 10;
+
+    private static readonly string[] TokenNames = ["token", "access_token", "api_key", "apikey", "authorization", "bearer"];
+
+    /// <summary>What paths can name of a stack, with its ID, or the name that identifies it.</summary>
+    private static readonly (string Name, Func<Snapshot, string, Caller, (string Id, string? Stack)> Find)[] Items =
+    [
+        ("service", static (state, text, caller) => state.ServiceNamed(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
+        ("task", static (state, text, caller) => state.TaskNamed(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
+        ("deployment", static (state, text, caller) => state.DeploymentNamed(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
+        ("volume", static (state, text, _) => (text, state.FindVolume(text)?.Stack)),
+        ("network", static (state, text, _) => (text, state.FindNetwork(text)?.Stack)),
+    ];
+
+    /// <returns>The IP address of the client; <c>local</c> for the server's socket.</returns>
+    public static string AddressOf(HttpContext http) => http.Connection.RemoteIpAddress switch
+    {
+        null => "local",
+        { IsIPv4MappedToIPv6: true } mapped => mapped.MapToIPv4().ToString(),
+        var address => address.ToString(),
+    };
+
+    public Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        // URLs end up in logs, histories and proxies: a token in one is no longer secret.
+        if (http.Request.QueryString.HasValue && http.Request.Query.Keys.Any(IsTokenName))
+            throw ApiProblemFactory.Unauthorized("Tokens in the URL are not accepted, because URLs end up in logs. Replace this token, and send the new one as 'Authorization: Bearer TOKEN'.");
+        RefuseTwoLengths(http);
+
+        // There is no route, or the one for 'wrong method': nothing to protect.
+        if (http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>() is not { } rule)
+            return next(http);
+        var caller = rule.Access == AccessLevel.Public ? null : Admit(http, rule);
+        http.Features.Set(caller);
+        if (caller is null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+            limit.MaxRequestBodySize = MostPublicBytes;
+        if (http.Request.QueryString.HasValue)
+            RefuseUnknown(http.Request, rule);
+        RefuseUnreadCondition(http.Request, rule);
+        return caller?.Credential is { } credential ? InvokeAsync(http, next, credential, caller) : next(http);
+    }
+
+    /// <summary>Ends the request when its credential is revoked or its user may do less than at its beginning.</summary>
+    private async Task InvokeAsync(HttpContext http, RequestDelegate next, CredentialId credential, Caller caller)
+    {
+        await credentials.RecordUseAsync(credential, http.RequestAborted);
+        await using var check = time.CreateTimer(_ => EndIfRefused(http, credential, caller), null, RecheckEvery, RecheckEvery);
+        await next(http);
+    }
+
+    private void EndIfRefused(HttpContext http, CredentialId credential, Caller begun)
+    {
+        if (credentials.Now(credential) is not { } now || now.In(begun.Stack) < begun.Access || begun.Stacks.Any(s => now.In(s.Key) < s.Value) || begun.AllowRules.Except(now.AllowRules).Any())
+            http.Abort();
+    }
+
+    private Caller Admit(HttpContext http, RouteMetadata rule)
+    {
+        var caller = http.Features.Get<WebhookCaller>()?.Caller ?? authenticate(http) ?? throw Unauthenticated(http, rule);
+        caller = caller with { Address = AddressOf(http) };
+
+        // Who is refused must be known, too.
+        http.Features.Set(caller);
+        if (rule.Access == AccessLevel.Node || caller.Access == AccessLevel.Node)
+            return JoinNode(http, rule, caller);
+        if (caller.IsBrowser && MayChange(http, rule) && !IsOwnPage(http.Request))
+            throw ApiProblemFactory.Forbidden("This request was sent by a page of another website, which cannot use your login to Gantry. Use an API token instead.");
+        return caller.Access >= rule.Access ? caller : AdmitToStacks(http, rule, caller);
+    }
+
+    private ApiProblemException Unauthenticated(HttpContext http, RouteMetadata rule)
+    {
+        if (credentials.FirstUserCode is not null)
+            http.Response.Headers[LoginRequest.FirstUserHeader] = "required";
+        return ApiProblemFactory.Unauthorized(rule.Access == AccessLevel.Node
+            ? "Only nodes can use this path. Connect with the certificate that the node received when it joined."
+            : "Authentication required: send a valid token as 'Authorization: Bearer TOKEN'.");
+    }
+
+    private static bool MayChange(HttpContext http, RouteMetadata rule) =>
+        rule.Access > AccessLevel.Read || http.Request.Method != HttpMethods.Get || http.WebSockets.IsWebSocketRequest;
+
+    private Caller AdmitToStacks(HttpContext http, RouteMetadata rule, Caller caller)
+    {
+        var stack = caller.Stacks.Count > 0 ? StackOf(http, rule, caller) : null;
+        if (stack is null && rule.ForStacks != StackScopedRoleAccess.None && caller.Stacks.Values.Any(a => a >= rule.Access))
+            return caller;
+        return stack is null ? throw TooLittle(caller, rule) : AdmitTo(stack, http, rule, caller);
+    }
+
+    private static Caller AdmitTo(string stack, HttpContext http, RouteMetadata rule, Caller caller)
+    {
+        if (caller.In(stack) is var access && access >= rule.Access)
+            return caller with { Access = access, Stack = stack, Stacks = ReadOnlyDictionary<string, AccessLevel>.Empty };
+
+        // Nobody learns the names of what they may not see.
+        throw access >= AccessLevel.Read
+            ? ApiProblemFactory.Forbidden($"{caller.Name} has permission to {Words(access)} in stack {stack}, but this request requires permission to {Words(rule.Access)}.")
+            : NotSeen(http, caller);
+    }
+
+    private static ApiProblemException NotSeen(HttpContext http, Caller caller) =>
+        ApiProblemFactory.NotFound($"'{http.Request.Path}' not found, or {caller.Name} has no access to it.");
+
+    private static ApiProblemException TooLittle(Caller caller, RouteMetadata rule) => ApiProblemFactory.Forbidden(caller.Access > AccessLevel.Self
+        ? $"{caller.Name} has permission to {Words(caller.Access)}, but this request requires permission to {Words(rule.Access)}."
+        : $"{caller.Name} has {(caller.Stacks.Count == 0 ? "no role" : $"roles in {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))} only")}, but this request requires permission to {Words(rule.Access)} in the whole cluster.");
+
+    /// <summary>
+    /// Finds the stack that a request is about. What its path names is replaced by the ID: a handler that looked up the name
+    /// again a moment later could find something else.
+    /// </summary>
+    /// <returns>Null if it is about more than one stack.</returns>
+    /// <exception cref="ApiProblemException">There is nothing of that name that the caller may see.</exception>
+    private string? StackOf(HttpContext http, RouteMetadata rule, Caller caller)
+    {
+        var values = http.Request.RouteValues;
+        if (http.Request.Path.StartsWithSegments("/v1/stacks") && values.ContainsKey("name"))
+            return http.RouteText("name");
+        if (Array.Find(Items, i => values.ContainsKey(i.Name)) is not { Name: { } name, Find: { } find })
+            return rule.Query.Any(q => q.Name == "stack") && http.Request.Query["stack"].ToString() is { Length: > 0 } asked ? asked : null;
+        var (id, stack) = find(store.Current, http.RouteText(name), caller);
+        values[name] = id;
+        return stack ?? throw NotSeen(http, caller);
+    }
+
+    // Browsers send cookies with requests that other pages make, but always say whose page it was.
+    private static bool IsOwnPage(HttpRequest request) =>
+        request.Headers.Origin.ToString() is { Length: > 0 } origin
+            ? origin == $"{request.Scheme}://{request.Host}"
+            : request.Headers["Sec-Fetch-Site"] == "same-origin";
+
+    private Caller JoinNode(HttpContext http, RouteMetadata rule, Caller caller)
+    {
+        if (caller.Node is not { } node)
+            throw ApiProblemFactory.Forbidden($"{caller.Name} is not a node: only nodes can use the worker API.");
+        var asked = rule.Access == AccessLevel.Node ? $"the worker API of node {http.RouteText("node")}" : $"{http.Request.Method} {http.Request.Path}";
+        if (rule.Access == AccessLevel.Node && http.RouteText("node") == node.ToString())
+            return caller;
+        refused(node, rule.Access == AccessLevel.Node ? "another's link" : "control API", $"It requested {asked}.");
+        throw ApiProblemFactory.Forbidden($"The certificate of a node only gives access to the worker API of that node, but node {node} requested {asked}. This was recorded as an event.");
+    }
+
+    // A proxy in front may have believed the other length, and what follows would then be a request that it never saw. Kestrel keeps the
+    // Content-Length of a chunked request under another name.
+    private static void RefuseTwoLengths(HttpContext http)
+    {
+        if (http.Request.Headers.TransferEncoding.Count == 0 || !http.Request.Headers.ContainsKey("X-Content-Length"))
+            return;
+        http.Response.Headers.Connection = "close";
+        throw ApiProblemFactory.InvalidRequest("The request has both Content-Length and Transfer-Encoding. Send only one of them.");
+    }
+
+    // If a misspelt dryRun were ignored, the change would really be made.
+    private static void RefuseUnknown(HttpRequest request, RouteMetadata rule)
+    {
+        foreach (var name in request.Query.Keys)
+        {
+            if (rule.Query.Any(known => string.Equals(known.Name, name, StringComparison.OrdinalIgnoreCase)))
+                continue;
+            var known = rule.Query.Count > 0 ? $"Parameters: {string.Join(", ", rule.Query.Select(q => q.Name))}." : "This path has no query parameters.";
+            throw ApiProblemFactory.InvalidRequest($"Unknown query parameter '{name}' for {request.Method} {request.Path}. {known}");
+        }
+    }
+
+    // If a precondition were ignored, the change would be made although the client did not want it.
+    private static void RefuseUnreadCondition(HttpRequest request, RouteMetadata rule)
+    {
+        if (rule.Access > AccessLevel.Read && request.Headers.IfNoneMatch.Count > 0 && !rule.Headers.Any(h => h.Name == "If-None-Match"))
+            throw ApiProblemFactory.InvalidRequest($"{request.Method} {request.Path} does not support If-None-Match, because it does not create anything. Remove the header, or send If-Match with an ETag.");
+    }
+
+    private static bool IsTokenName(string name) => TokenNames.Contains(name, StringComparer.OrdinalIgnoreCase);
+
+    private static string Words(AccessLevel access) => access switch
+    {
+        AccessLevel.Public => "read public information",
+        AccessLevel.Self => "do nothing",
+        AccessLevel.Read => "read",
+        AccessLevel.Write => "change stacks",
+        AccessLevel.Operate => "manage nodes",
+        AccessLevel.Admin => "administer the cluster",
+        AccessLevel.Node => "act as a node",
+        _ => throw new ArgumentOutOfRangeException(nameof(access), access, "No such access."),
+    };
+}

@@ -1,0 +1,46 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Users;
+
+namespace Gantry.Manager.Features.Users;
+
+/// <summary>What a user may do, from their roles and those of their groups. Pure.</summary>
+internal static class UserAccessResolver
+{
+    /// <returns>Null if the user was removed or the credential has expired.</returns>
+    public static Caller? Of(Snapshot state, Credential credential, DateTimeOffset now)
+    {
+        if (credential.ExpiresAt <= now || state.FindUser(credential.User) is not { } user)
+            return null;
+        var groups = user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().ToList();
+        var own = Of(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with { AllowRules = [.. user.AllowRules, .. groups.SelectMany(g => g.AllowRules)] };
+        var limited = credential.Roles.Count == 0 ? own : Least(own, Of(user.Name, credential.Roles));
+        return limited with { Credential = credential.Id, IsLimited = credential.Roles.Count > 0, IsBrowser = credential.Kind == CredentialKind.Session };
+    }
+
+    public static AccessLevel AccessOf(Role role) => role switch
+    {
+        Role.Viewer => AccessLevel.Read,
+        Role.Deployer => AccessLevel.Write,
+        Role.Operator => AccessLevel.Operate,
+        Role.Admin => AccessLevel.Admin,
+        Role.Unrecognized or _ => AccessLevel.Self,
+    };
+
+    private static Caller Of(string name, IEnumerable<RoleGrant> roles)
+    {
+        var grants = roles.ToLookup(r => r.Stack, r => AccessOf(r.Role));
+        return new Caller(name, grants[null].DefaultIfEmpty(AccessLevel.Self).Max())
+        {
+            Stacks = grants.Where(g => g.Key is not null).ToDictionary(g => g.Key!, g => g.Max(), StringComparer.Ordinal),
+        };
+    }
+
+    private static Caller Least(Caller one, Caller other) => one with
+    {
+        Access = Min(one.Access, other.Access),
+        Stacks = one.Stacks.Keys.Union(other.Stacks.Keys).ToDictionary(s => s, s => Min(one.In(s), other.In(s)), StringComparer.Ordinal),
+    };
+
+    private static AccessLevel Min(AccessLevel one, AccessLevel other) => one < other ? one : other;
+}

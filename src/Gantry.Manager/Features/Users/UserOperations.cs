@@ -1,0 +1,179 @@
+using System.Text.RegularExpressions;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Services;
+using Gantry.Model.Users;
+
+namespace Gantry.Manager.Features.Users;
+
+/// <summary>Creates, changes and removes users and groups.</summary>
+internal sealed partial class UserOperations(StateStore store, TimeProvider time)
+{
+    public const string UsersExist = "Users already exist. Log in, or ask an administrator for an account.";
+
+    private static readonly RoleGrant Admin = new(Role.Admin);
+
+    /// <summary>Who used to be shown as the server's own callers in events.</summary>
+    private static readonly string[] Reserved = ["local", "admin", "gantry"];
+
+    public ValueTask<ObjectChangeOutcome<User>> StoreAsync(
+        string name, PutUserRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
+        StoreIfAsync(state => precondition.Check("user", name, state.FindUser(name)), name, request, actor, dryRun, ct);
+
+    /// <summary>Creates an administrator, unless there is a user already.</summary>
+    public ValueTask<ObjectChangeOutcome<User>> CreateFirstAsync(string password, Actor actor, CancellationToken ct) => StoreIfAsync(
+        state => state.Users.Any() ? new ObjectChangeOutcome<User>.Rejected(UsersExist) : null,
+        actor.Name,
+        new PutUserRequest([Admin], Password: password),
+        actor,
+        dryRun: false,
+        ct);
+
+    private async ValueTask<ObjectChangeOutcome<User>> StoreIfAsync(
+        Func<Snapshot, ObjectChangeOutcome<User>?> check, string name, PutUserRequest request, Actor actor, bool dryRun, CancellationToken ct)
+    {
+        if (request.Password is { Length: < PasswordHasher.ShortestPassword })
+            return new ObjectChangeOutcome<User>.Rejected($"The password is too short: use at least {PasswordHasher.ShortestPassword} characters.");
+        var hash = request.Password is { } password ? await Task.Run(() => PasswordHasher.Of(password), ct) : null;
+        return await store.UpdateAsync(tx => check(tx.State) ?? Store(tx, name, request, hash, actor), dryRun, ct);
+    }
+
+    private ObjectChangeOutcome<User> Store(Transaction tx, string name, PutUserRequest request, string? hash, Actor actor)
+    {
+        var (state, now) = (tx.State, time.GetUtcNow());
+        if (state.FindUser(name) is not { } known)
+        {
+            if (!NamePattern().IsMatch(name) || Reserved.Contains(name))
+                return new ObjectChangeOutcome<User>.Rejected($"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ -, and none of the reserved names {string.Join(", ", Reserved)}.");
+            known = new User(name, [], now);
+        }
+
+        var next = Changed(known, request, hash);
+        if (FindProblem(state, known, next, request, actor) is { } problem)
+            return new ObjectChangeOutcome<User>.Rejected(problem);
+        tx.Put(next);
+
+        // Whoever knew the old password may have logged in with it, and an open page offers what the old roles allowed.
+        if ((hash is not null && known.PasswordHash is not null) || Differ(known.Roles, next.Roles) || Differ(known.Groups, next.Groups))
+            EndSessions(tx, name);
+        var isNew = state.FindUser(name) is null;
+        tx.AddEvent(new ClusterEvent(now, isNew ? EventType.UserCreated : EventType.UserUpdated, $"{actor} {(isNew ? "created" : "changed")} user {name}: {RolesText(next)}{RulesText(next.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
+        return new ObjectChangeOutcome<User>.Succeeded(next);
+    }
+
+    public ValueTask<ObjectChangeOutcome<User>> RemoveAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync<ObjectChangeOutcome<User>>(
+            tx =>
+            {
+                if (tx.State.FindUser(name) is not { } user)
+                    return new ObjectChangeOutcome<User>.NotFound($"User '{name}' not found. List users with 'gantry user ls'.");
+                if (FindLockout(tx.State, tx.State.Users.Except([user]), tx.State.UserGroups, actor) is { } lockout)
+                    return new ObjectChangeOutcome<User>.Rejected(lockout);
+                Revoke(tx, name, _ => true);
+                tx.Remove(user);
+                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.UserRemoved, $"{actor} removed user {name}.") { Actor = actor.Name, Address = actor.Address });
+                return new ObjectChangeOutcome<User>.Succeeded(user);
+            },
+            dryRun,
+            ct);
+
+    public ValueTask<ObjectChangeOutcome<UserGroup>> StoreGroupAsync(
+        string name, PutUserGroupRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
+            tx =>
+            {
+                if (precondition.Check("group", name, tx.State.FindUserGroup(name)) is { } refusal)
+                    return refusal;
+                var group = new UserGroup(name, request.Roles, tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow()) { AllowRules = [.. request.AllowRules?.Distinct() ?? []] };
+                if (FindProblem(tx.State, group, actor) is { } problem)
+                    return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
+                if (tx.State.FindUserGroup(name) is { } before && Differ(before.Roles, group.Roles))
+                    tx.State.Users.Where(u => u.Groups.Contains(name)).ToList().ForEach(member => EndSessions(tx, member.Name));
+                tx.Put(group);
+                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.GroupUpdated, $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{RulesText(group.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
+                return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
+            },
+            dryRun,
+            ct);
+
+    public ValueTask<ObjectChangeOutcome<UserGroup>> RemoveGroupAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
+            tx =>
+            {
+                if (tx.State.FindUserGroup(name) is not { } group)
+                    return new ObjectChangeOutcome<UserGroup>.NotFound($"Group '{name}' not found. List groups with 'gantry group ls'.");
+                if (tx.State.Users.Where(u => u.Groups.Contains(name)).Select(u => u.Name).ToList() is { Count: > 0 } members)
+                    return new ObjectChangeOutcome<UserGroup>.Rejected($"Group '{name}' still has members: {string.Join(", ", members)}. Remove them from the group with 'gantry user update' first.");
+                tx.Remove(group);
+                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.GroupRemoved, $"{actor} removed group {name}.") { Actor = actor.Name, Address = actor.Address });
+                return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
+            },
+            dryRun,
+            ct);
+
+    private static string? FindProblem(Snapshot state, User before, User after, PutUserRequest request, Actor actor) =>
+        RuleProblem(before, request)
+        ?? Problem(state, after)
+        ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
+
+    private static string? FindProblem(Snapshot state, UserGroup group, Actor actor) =>
+        !NamePattern().IsMatch(group.Name) ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ -."
+        : group.Roles.Count == 0 ? $"Group '{group.Name}' needs at least one role. Set it with --role."
+        : Problem(group.Roles)
+            ?? RuleProblem(group.AllowRules)
+            ?? FindLockout(state, state.Users, state.UserGroups.Where(other => other.Name != group.Name).Append(group), actor);
+
+    // Callers on the server's socket or with its admin token remain administrators, whatever happens to the users.
+    private static string? FindLockout(Snapshot before, IEnumerable<User> users, IEnumerable<UserGroup> groups, Actor actor) =>
+        !Reserved.Contains(actor.Name) && HasAdmin(before.Users, before.UserGroups) && !HasAdmin(users, groups)
+            ? "After this change no user would have the role admin. Give it to another user first, or run the command on the server."
+            : null;
+
+    private static bool HasAdmin(IEnumerable<User> users, IEnumerable<UserGroup> groups) => users.Any(user =>
+        user.Roles.Contains(Admin) || groups.Any(group => user.Groups.Contains(group.Name) && group.Roles.Contains(Admin)));
+
+    private static bool Differ<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) => !before.All(after.Contains) || !after.All(before.Contains);
+
+    private static void EndSessions(Transaction tx, string user) => Revoke(tx, user, c => c.Kind == CredentialKind.Session);
+
+    private static void Revoke(Transaction tx, string user, Func<Credential, bool> isMeant)
+    {
+        foreach (var credential in tx.State.Credentials.Where(c => c.User == user && isMeant(c)).ToList())
+            tx.Remove(credential);
+    }
+
+    private static User Changed(User user, PutUserRequest request, string? hash) => user with
+    {
+        Roles = request.Roles ?? user.Roles,
+        Groups = request.Groups ?? user.Groups,
+        AllowRules = [.. user.AllowRules.Except(request.AllowRemove ?? []).Union(request.AllowAdd ?? [])],
+        PasswordHash = hash ?? user.PasswordHash,
+    };
+
+    // A rule that was misspelt when it was removed would stay in force unnoticed.
+    private static string? RuleProblem(User user, PutUserRequest request) => request.AllowRemove?.Except(user.AllowRules).ToList() is [var missing, ..]
+        ? $"User '{user.Name}' has no rule '{missing}'. Show their rules with 'gantry user inspect {user.Name}', and those of groups with 'gantry group ls'."
+        : RuleProblem(request.AllowAdd);
+
+    private static string? RuleProblem(IReadOnlyList<string>? rules) => rules?.Select(r => Privilege.ProblemOf(r ?? "")).FirstOrDefault(p => p is not null);
+
+    private static string RulesText(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
+
+    private static string RolesText(User user) => string.Join(", ", user.Roles.Select(r => $"{r}").Concat(user.Groups.Select(g => $"group {g}")));
+
+    private static string? Problem(Snapshot state, User user) =>
+        user.Groups.FirstOrDefault(g => state.FindUserGroup(g) is null) is { } missing ? $"Group '{missing}' not found. List groups with 'gantry group ls'."
+        : user.Roles.Count == 0 && user.Groups.Count == 0 ? $"User '{user.Name}' needs at least one role or group. Set --role or --group."
+        : Problem(user.Roles);
+
+    private static string? Problem(IReadOnlyList<RoleGrant> roles) =>
+        roles.FirstOrDefault(r => !RoleGrant.TryParse($"{r}", out _)) is { } wrong
+            ? $"'{wrong}' is not a role: use viewer, deployer, operator or admin, and ROLE:STACK for a single stack."
+            : null;
+
+    [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._@-]{0,62}\z")]
+    private static partial Regex NamePattern();
+}

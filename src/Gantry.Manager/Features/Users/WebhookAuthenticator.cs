@@ -1,0 +1,56 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Ids;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Gantry.Manager.Features.Users;
+
+/// <summary>
+/// Authenticates webhooks of GitHub, Gitea and others, which can send no token but sign what they send with a secret. That is the
+/// text of an access key; the URL has its ID. They can do one thing only, because whoever copies a delivery can send it again.
+/// source: https://docs.github.com/webhooks/using-webhooks/validating-webhook-deliveries
+/// </summary>
+internal sealed class WebhookAuthenticator(CredentialOperations credentials)
+{
+    public const string Route = "/v1/stacks/{name}/redeploy";
+    public const string KeyParameter = "key";
+
+    private const string Header = "X-Hub-Signature-256";
+    private const string Algorithm = "sha256=";
+
+    /// <summary>Deliveries tell of commits and packages, which are many in a large project.</summary>
+    private const int MostBytes = 1 << 20;
+
+    public async Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        if (http.GetEndpoint()?.DisplayName != $"{HttpMethods.Post} {Route}" || http.Request.Query[KeyParameter].ToString() is not { Length: > 0 } key)
+        {
+            await next(http);
+            return;
+        }
+
+        var signature = http.Request.Headers[Header].ToString();
+        var body = await ReadAsync(http);
+        if (!RandomId.TryParse(key, out var id) || !signature.StartsWith(Algorithm, StringComparison.Ordinal) || credentials.Authenticate(new CredentialId(id), signature[Algorithm.Length..], body) is not { } caller)
+            throw ApiProblemFactory.Unauthorized($"The signature of this webhook does not match access key '{key}'. Set the secret of the webhook to the complete text that 'gantry key create' printed. {Header} must contain the HMAC-SHA-256 of the body.");
+        http.Features.Set(new WebhookCaller(caller));
+
+        // Senders repeat a delivery whose answer they did not get. It counts once.
+        http.Request.Headers["Idempotency-Key"] = signature;
+        (http.Request.Body, http.Request.ContentLength) = (Stream.Null, 0);
+        await next(http);
+    }
+
+    private static async Task<byte[]> ReadAsync(HttpContext http)
+    {
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+            limit.MaxRequestBodySize = MostBytes;
+        using var body = new MemoryStream();
+        await http.Request.Body.CopyToAsync(body, http.RequestAborted);
+        return body.ToArray();
+    }
+}
+
+/// <summary>Who has signed a webhook.</summary>
+internal sealed record WebhookCaller(Caller Caller);

@@ -1,0 +1,72 @@
+using System.Net.WebSockets;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Events;
+using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Volumes;
+
+/// <summary>Passes the content of a volume between a client and the node that holds it.</summary>
+internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyInspector volumeCopies)
+{
+    public async Task BackUpAsync(HttpContext http, CancellationToken ct)
+    {
+        var volume = http.RouteText("volume");
+        ApiProblemFactory.ThrowIf(http.Caller.RefuseUse(StackHostPrivilegeDetector.OfVolume(api.Store.Current, volume)));
+        var (node, isPaused) = (VolumeLocator.ToRead(api.Store.Current, volume, http.QueryText("node")), http.QueryFlag("pause"));
+        await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume) { Volume = volume, IsPaused = isPaused, MustBePlain = MustBePlain(http, volume) }, ct);
+        var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
+        if (receipt.Problem is { } problem)
+            throw ApiProblemFactory.Refused($"Node {node.Name} cannot read volume {volume}: {problem}");
+        if (isPaused && !receipt.IsPaused)
+            throw ApiProblemFactory.Refused($"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause.");
+        http.Response.ContentType = "application/x-tar";
+        try
+        {
+            await new ChunkedStreamReader(worker).CopyToAsync(http.Response.Body, ct);
+        }
+        catch (WorkerConnectionException)
+        {
+            // Aborted, not ended: the client sees that its copy is incomplete.
+            http.Abort();
+        }
+    }
+
+    public async Task RestoreAsync(HttpContext http, CancellationToken ct)
+    {
+        var (volume, isForced, state) = (http.RouteText("volume"), http.QueryFlag("force"), api.Store.Current);
+        ApiProblemFactory.ThrowIf(http.Caller.RefuseUse(StackHostPrivilegeDetector.OfVolume(state, volume).Concat(StackHostPrivilegeDetector.OfVolumeUsers(state, volume))));
+        if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(VolumeOperationResult.Protocol))
+            throw ApiProblemFactory.InvalidRequest($"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'.");
+        var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.QueryText("node"));
+        if (VolumeLocator.FindRestoreObstacle(api.Store.Current, volume, node, isForced) is { } used)
+            throw ApiProblemFactory.Refused(used);
+        var spec = VolumeLocator.GetSpecToRestore(api.Store.Current, volume, node);
+        await using var worker = await api.Streams.OpenAsync(
+            node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume) { Volume = volume, VolumeSpec = spec, IsForced = isForced, MustBePlain = MustBePlain(http, volume) }, ct);
+        using var socket = await http.WebSockets.AcceptWebSocketAsync(VolumeOperationResult.Protocol);
+        await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        await ClientUploadRelay.PassAsync(client, worker, async clientLeft =>
+        {
+            var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
+            if (receipt.Problem is null)
+                await RecordAsync(volume, node, http.Caller.Actor, ct);
+            await client.WriteMessageAsync(receipt with { Node = node.Name, IsStale = spec.StaleUpTo is not null }, ct);
+        }, api.Time, ct);
+        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
+    }
+
+    // The node may have a volume of this name that it has not reported yet.
+    private bool MustBePlain(HttpContext http, string volume) => http.Caller.Access < AccessLevel.Operate && !StackHostPrivilegeDetector.OfVolume(api.Store.Current, volume).Any();
+
+    private async Task RecordAsync(string volume, Node node, Actor actor, CancellationToken ct)
+    {
+        var restored = new ClusterEvent(api.Time.GetUtcNow(), EventType.VolumeRestored, $"{actor} restored volume {volume} on node {node.Name} from a backup.") { NodeId = node.Id, Actor = actor.Name, Address = actor.Address };
+        await api.Store.UpdateAsync(tx => tx.AddEvent(restored), ct);
+
+        // The user's next command may need the copy, which the node has reported as incomplete meanwhile.
+        await volumeCopies.WaitForRestoreAsync(volume, node.Id, ct);
+    }
+}

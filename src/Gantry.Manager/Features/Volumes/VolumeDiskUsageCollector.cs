@@ -1,0 +1,21 @@
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Volumes;
+
+/// <summary>Asks all nodes for the use of their volumes.</summary>
+internal sealed class VolumeDiskUsageCollector(ControlApiDependencies api)
+{
+    // A hundred bytes each: enough for ten thousand volumes.
+    private const int LongestAnswer = 1 << 20;
+
+    public async Task<VolumeDiskUsageResponse> ReadAsync(bool isMeasured, CancellationToken ct)
+    {
+        var answers = await NodeQueryResults<IReadOnlyList<VolumeDiskUsage>>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.VolumeUses) { IsMeasured = isMeasured }, LongestAnswer, ct);
+        return new VolumeDiskUsageResponse(
+            [.. answers.All.SelectMany(a => a.Answer.Select(v => v with { Node = a.Node.Name })).OrderBy(v => v.Name, StringComparer.Ordinal).ThenBy(v => v.Node, StringComparer.Ordinal)],
+            answers.Missing);
+    }
+}

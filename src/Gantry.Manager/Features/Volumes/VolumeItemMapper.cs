@@ -1,0 +1,70 @@
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Features.Volumes;
+
+/// <summary>Converts volumes to their API representation. Pure.</summary>
+internal static class VolumeItemMapper
+{
+    /// <summary>Returns the volumes of stacks, then those that removed stacks have left on their nodes.</summary>
+    public static IEnumerable<VolumeItem> GetAll(Snapshot state)
+    {
+        var users = GetUsers(state);
+        var kept = state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Select(v => v.Name).Distinct().Where(name => state.FindVolume(name) is null).Order(StringComparer.Ordinal);
+        return state.Volumes.Where(v => !VolumeNameTemplate.IsTemplate(v.Name)).Select(v => ToItem(state, v, users)).Concat(kept.Select(name => FindKept(state, name)).OfType<VolumeItem>());
+    }
+
+    /// <returns>Null if <see cref="GetAll"/> has no volume of this name.</returns>
+    public static VolumeItem? Find(Snapshot state, string name) =>
+        VolumeNameTemplate.IsTemplate(name) ? null
+        : state.FindVolume(name) is { } volume ? ToItem(state, volume, GetUsers(state))
+        : FindKept(state, name);
+
+    private static ILookup<string, string> GetUsers(Snapshot state) => (
+        from service in state.Services
+        where !service.IsRemoved && !JobRunQueries.IsFinishedCommand(state, service)
+        from name in service.GetVolumes(service.Spec.Container)
+        from slot in VolumeNameTemplate.IsTemplate(name) ? state.GetSlots(service) : [default]
+        select (Volume: VolumeNameTemplate.Expand(name, slot.Number, slot.Node), service.FullName))
+        .OrderBy(user => user.FullName, StringComparer.Ordinal)
+        .ToLookup(user => user.Volume, user => user.FullName);
+
+    private static VolumeItem ToItem(Snapshot state, Volume volume, ILookup<string, string> users)
+    {
+        var nodes = state.IsLocal(volume) ? volume.Homes.Select(home => home.Node) : volume.Nodes;
+        return new VolumeItem(volume.Name, volume.Stack, volume.Spec.Driver, volume.Spec.External, GetNames(state, nodes), [.. users[volume.Name]])
+        {
+            Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Of(state, volume.Spec)),
+            Kept = volume is { Stack: null, Spec.External: false } && !HasPrefixOfStack(state, volume.Name),
+            StaleNodes = GetNames(state, volume.StaleNodes),
+            Problem = VolumeProblem.Find(state, volume) is { } problem ? $"{problem.Reason} {problem.Fix}" : null,
+            Move = volume.Move is not { } move ? null : new VolumeMoveItem(
+                move.Id, state.GetNodeName(move.From), state.GetNodeName(move.To), move.Phase, state.FindMoving(move.Id).ConvertAll(v => v.Name), move.CopiedBytes, move.TotalBytes, move.Message),
+        };
+    }
+
+    // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes report.
+    private static VolumeItem? FindKept(Snapshot state, string name)
+    {
+        var made = state.Nodes.SelectMany(node => (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver, v.Stack))).ToList();
+        var byStaleness = made.ToLookup(m => m.Node.FindMarker(name)?.State == VolumeCopyState.Stale, m => m.Node.Id);
+        var original = SetAsideVolumeName.FindOriginal(name) is { } copied ? state.FindVolume(copied) : null;
+        var stack = original?.Stack ?? made.Select(m => m.Stack).FirstOrDefault(owner => owner is not null && state.FindStack(owner) is not null);
+        return made.Count == 0 ? null : new VolumeItem(name, stack, made[0].Driver, false, GetNames(state, byStaleness[false]), [])
+        {
+            Kept = original is null && stack is null && !(made[0].Stack is null && HasPrefixOfStack(state, name)),
+            StaleNodes = GetNames(state, byStaleness[true]),
+        };
+    }
+
+    // A volume that was restored for the next deploy has no stack yet.
+    private static bool HasPrefixOfStack(Snapshot state, string volume) =>
+        state.Stacks.Any(stack => volume.StartsWith($"{stack.Name}_", StringComparison.Ordinal));
+
+    private static List<string> GetNames(Snapshot state, IEnumerable<NodeId> nodes) => [.. nodes.Select(node => state.GetNodeName(node)).Order(StringComparer.Ordinal)];
+}

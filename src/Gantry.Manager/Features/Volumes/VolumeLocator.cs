@@ -1,0 +1,114 @@
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Features.Volumes;
+
+/// <summary>Finds the node for an operation on a volume, and the services that the operation would disturb. Pure.</summary>
+internal static class VolumeLocator
+{
+    /// <summary>The nodes that have a volume of this name, also one that no stack declares, by name.</summary>
+    public static IReadOnlyList<Node> Holders(Snapshot state, string volume)
+    {
+        var known = state.FindVolume(volume)?.Nodes ?? [];
+        return
+        [
+            .. state.Nodes
+                .Where(n => known.Contains(n.Id) || n.GetVolumeNames().Contains(volume))
+                .OrderBy(n => n.Name, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <param name="asked">The node that the user gave, if any.</param>
+    public static Node ToRead(Snapshot state, string volume, string? asked)
+    {
+        var holders = Holders(state, volume);
+        if (holders.Count == 0)
+            throw ApiProblemFactory.NotFound($"No node has a volume '{volume}'. List volumes with 'gantry volume ls'.");
+        if (asked is null)
+            return Connected(Only(state, volume, holders), volume);
+        var node = state.NodeNamed(asked);
+        return holders.Contains(node) ? Connected(node, volume) : throw ApiProblemFactory.NotFound($"Node {node.Name} has no volume '{volume}'. It is on {Names(holders)}.");
+    }
+
+    /// <inheritdoc cref="ToRead"/>
+    /// <remarks>A node that is given need not have the volume yet.</remarks>
+    public static Node ToWrite(Snapshot state, string volume, string? asked)
+    {
+        if (asked is not null)
+            return Connected(state.NodeNamed(asked), volume);
+        var holders = Holders(state, volume);
+        return holders.Count > 0
+            ? Connected(Only(state, volume, holders), volume)
+            : throw ApiProblemFactory.NotFound($"No node has a volume '{volume}'. Correct the name, or create it on a node with --node.");
+    }
+
+    /// <summary>All nodes that have the volume, or the given one. All must be reachable.</summary>
+    public static IReadOnlyList<Node> ToRemove(Snapshot state, string volume, string? asked) =>
+        asked is not null ? [ToRead(state, volume, asked)] : [.. Holders(state, volume).Select(n => Connected(n, volume))];
+
+    /// <param name="isForced">The tasks of a local volume may be stopped for the restore.</param>
+    /// <returns>Which services use the data that a restore would replace, and how to stop them; null if none does.</returns>
+    public static string? FindRestoreObstacle(Snapshot state, string volume, Node node, bool isForced)
+    {
+        var isShared = state.FindVolume(volume) is { } known && !state.IsLocal(known);
+        var services = FindUsers(state, volume, isShared ? null : node);
+        if (services.Count == 0 || (isForced && !isShared))
+            return null;
+        var (noun, pronoun) = services.Count == 1 ? ("service", "it") : ("services", "them");
+        var force = isShared ? "" : $", or use --force to stop {pronoun} during the restore";
+        return $"Volume {volume} is used by {noun} {string.Join(", ", services.Select(s => s.FullName))}. "
+            + $"Stop {pronoun} first with {FormatStopCommands(services)}{force}.";
+    }
+
+    /// <summary>Returns how a node creates the volume for a restore, and whether the restored copy is the current one.</summary>
+    public static VolumeSpec GetSpecToRestore(Snapshot state, string name, Node node)
+    {
+        if (state.FindVolume(name) is not { } volume)
+            return new VolumeSpec(name);
+        var isElsewhere = volume.Homes.Count > 0 && volume.FindHome(node.Id) is null && !state.FindUses(name).Exists(use => use.IsPerNode);
+        return (isElsewhere ? volume.MarkStale(node.Id) : volume).GetSpecFor(node.Id);
+    }
+
+    /// <param name="node">Null: on any node.</param>
+    private static List<Service> FindUsers(Snapshot state, string volume, Node? node) =>
+    [
+        .. from service in state.Services
+           where state.TasksOf(service.Id).Any(task => (node is null || task.NodeId == node.Id)
+               && task is { HasEnded: false, State: >= Model.Tasks.TaskState.Ready }
+               && service.GetVolumes(service.Spec.Container).Any(name => VolumeNameTemplate.Expand(name, task.Slot, task.NodeId) == volume))
+           orderby service.FullName
+           select service,
+    ];
+
+    private static string FormatStopCommands(List<Service> services)
+    {
+        var scaled = services.Where(s => !s.Spec.Mode.IsGlobal).Select(s => $"{s.FullName}=0").ToList();
+        var stacks = services.Where(s => s.Spec.Mode.IsGlobal).Select(s => s.Stack).Distinct().ToList();
+        List<string> commands = [];
+        if (scaled.Count > 0)
+            commands.Add($"'gantry service scale {string.Join(' ', scaled)}'");
+        if (stacks.Count > 0)
+            commands.Add($"'gantry stack stop {string.Join(' ', stacks)}'");
+        return string.Join(" and ", commands);
+    }
+
+    private static Node Only(Snapshot state, string volume, IReadOnlyList<Node> holders)
+    {
+        // A stale copy is only read or written if the user names its node.
+        var known = state.FindVolume(volume);
+        var current = holders.Where(n => known is { Homes.Count: > 0 } ? known.FindHome(n.Id) is not null : n.FindMarker(volume)?.State != VolumeCopyState.Stale).ToList();
+        return current is [var only] ? only
+            : current.Count == 0 ? throw ApiProblemFactory.Ambiguous($"No node has the current data of volume '{volume}'; there are stale copies on {Names(holders)}. Choose a node with --node.")
+            : throw ApiProblemFactory.Ambiguous($"Several nodes have a volume '{volume}', each with its own data: {Names(current)}. Choose one with --node.");
+    }
+
+    private static Node Connected(Node node, string volume) => node.State is not (NodeState.Down or NodeState.Unknown)
+        ? node
+        : throw ApiProblemFactory.WorkerUnreachable($"Node {node.Name}, which has volume {volume}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable.");
+
+    private static string Names(IReadOnlyList<Node> nodes) => string.Join(", ", nodes.Select(n => n.Name));
+}

@@ -1,0 +1,74 @@
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Volumes;
+
+/// <summary>The API routes for volumes.</summary>
+internal sealed class VolumeRoutes(ControlApiDependencies api, RemoveVolumeOperation removeVolume, VolumeBackupRelay backups) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        var volumes = VolumeLists.Create();
+        routes.List("/v1/volumes", "Returns the volumes of the cluster.", _ => volumes);
+        routes.One(
+            "/v1/volumes/{volume}",
+            "Returns the volume with this full name, for example shop_data.",
+            (http, state) => (volumes.Find(state, http.RouteText("volume")) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", http.RouteText("volume")), null),
+            ApiJsonContext.Default.VolumeItem);
+        routes.Answer(
+            HttpMethods.Delete,
+            "/v1/volumes/{volume}",
+            new RouteMetadata(AccessLevel.Write, "Removes a volume and its data. Fails if a service uses the data; a stale copy can always be removed.")
+            {
+                Response = typeof(VolumeItem),
+                Query = [("node", "Only remove the volume from this node (default: from all nodes).")],
+            },
+            async request =>
+            {
+                request.RefuseCondition("A volume");
+                var (name, state) = (request.Http.RouteText("volume"), api.Store.Current);
+                var item = volumes.Find(state, name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
+                var nodes = VolumeLocator.ToRemove(state, name, request.Http.QueryText("node"));
+                var removed = ChangeResponseMapper.Done(await removeVolume.RunAsync(name, nodes, request.Caller, request.IsDryRun, request.Aborted));
+                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] }, ApiJsonContext.Default.VolumeItem));
+            });
+        routes.Read(
+            "/v1/volume-uses",
+            "How many containers mount each volume on each node and, with size=true, the size of each volume.",
+            (http, ct) => new VolumeDiskUsageCollector(api).ReadAsync(http.QueryFlag("size"), ct),
+            ApiJsonContext.Default.VolumeDiskUsageResponse,
+            ("size", "If true, includes the sizes. Docker has to read all files in the volumes for this, which can take minutes."));
+        routes.Stream(
+            "/v1/volumes/{volume}/archive",
+            new RouteMetadata(AccessLevel.Write, "Returns the content of a volume as a tar archive. Its last entry contains the checksum of everything before it.")
+            {
+                ContentType = "application/x-tar",
+                Problems = [404, 409, 422, 503],
+                Query =
+                [
+                    ("node", "Node to read the volume from (default: the one with the current data)."),
+                    ("pause", "If true, pauses the containers that use the volume while it is read."),
+                ],
+            },
+            backups.BackUpAsync);
+        routes.Stream(
+            "/v1/volumes/{volume}/restore",
+            new RouteMetadata(AccessLevel.Write, $"Replaces the content of a volume with a backup. Send the backup over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}.")
+            {
+                ContentType = "application/octet-stream",
+                Problems = [404, 409, 422, 503],
+                Query =
+                [
+                    ("node", "Node to write the volume to (default: the one with the current data). On another node, the result is a stale copy."),
+                    ("force", "If true, stops the tasks that use a local volume, and starts them again after the restore."),
+                ],
+            },
+            backups.RestoreAsync,
+            HttpMethods.Get,
+            HttpMethods.Connect);
+    }
+}

@@ -1,0 +1,26 @@
+using Gantry.Manager.Features.Cluster;
+using Gantry.Manager.Features.Deployments;
+using Gantry.Manager.Features.Events;
+using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.Features.Jobs;
+using Gantry.Manager.Features.Networks;
+using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Features.Registries;
+using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.Features.Services;
+using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Features.Tasks;
+using Gantry.Manager.Features.Telemetry;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.Operations;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Hosting;
+
+/// <summary>The list of all features: one line for each folder in <c>Features</c>.</summary>
+internal static class FeatureRegistration
+{
+    public static IServiceCollection AddFeatures(this IServiceCollection services) => services.AddSingleton<ControlOperationExecutor>().AddCluster().AddDeployments().AddEvents().AddImages().AddIngress().AddJobs().AddNetworks().AddNodes().AddRegistries().AddSecrets().AddServices().AddStacks().AddTasks().AddTelemetry().AddUsers().AddVolumes();
+}

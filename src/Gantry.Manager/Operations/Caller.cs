@@ -1,0 +1,88 @@
+using System.Collections.ObjectModel;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Operations;
+
+/// <summary>Who sent a request, and their access level.</summary>
+/// <param name="Name">The name shown in events and deployments.</param>
+internal sealed record Caller(string Name, AccessLevel Access)
+{
+    /// <summary>What they may do in single stacks beyond <see cref="Access"/>. Empty: nothing more.</summary>
+    public IReadOnlyDictionary<string, AccessLevel> Stacks { get; init; } = ReadOnlyDictionary<string, AccessLevel>.Empty;
+
+    /// <summary>What they may deploy without the role operator, each a <see cref="Privilege.Rule"/>.</summary>
+    public IReadOnlyList<string> AllowRules { get; init; } = [];
+
+    /// <summary>From where the request came, an IP address; <c>local</c> for the server's socket.</summary>
+    public string? Address { get; init; }
+
+    public Actor Actor => new(Name, Address);
+
+    /// <summary>The stack to which <see cref="Access"/> is limited; null for the whole cluster.</summary>
+    public string? Stack { get; init; }
+
+    /// <summary>With what they proved who they are; null for the server's own administrator and for nodes.</summary>
+    public CredentialId? Credential { get; init; }
+
+    /// <summary>Whether that was made to do less than its user may do.</summary>
+    public bool IsLimited { get; init; }
+
+    /// <summary>Whether the request came with a cookie, which browsers also send for other pages.</summary>
+    public bool IsBrowser { get; init; }
+
+    /// <summary>Which node, if the caller is one.</summary>
+    public NodeId? Node { get; init; }
+
+    /// <summary>Fingerprint of the CA that issued the node's certificate, if the caller is a node.</summary>
+    public string? Authority { get; init; }
+
+    /// <param name="stack">Null: in the whole cluster.</param>
+    public AccessLevel In(string? stack) => Stack is not null && stack != Stack ? AccessLevel.Self : stack is not null && Stacks.TryGetValue(stack, out var more) && more > Access ? more : Access;
+
+    /// <param name="stack">Null: what belongs to no stack.</param>
+    public bool MaySee(string? stack) => In(stack) >= AccessLevel.Read;
+
+    /// <summary>
+    /// Checks whether the caller may deploy what needs access to the nodes. Runs before anything is done on their
+    /// behalf: no image is resolved for services that they may not run.
+    /// </summary>
+    /// <param name="reach">The result of <see cref="StackHostPrivilegeDetector"/>.</param>
+    /// <returns>Null when they may, or when no special access is needed.</returns>
+    public StackChangeOutcome.Forbidden? RefuseReach(IEnumerable<Privilege> reach) =>
+        NotAllowed(reach) is { Count: > 0 } refused
+            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Text(refused)}. Remove these settings, or ask a user with the role operator to deploy the stack. {RuleHint(refused)}")
+            : null;
+
+    /// <summary>
+    /// Checks whether the caller may decide what runs in containers that somebody else gave access to the nodes: with a
+    /// shell in one, they would have that access too.
+    /// </summary>
+    /// <inheritdoc cref="RefuseReach"/>
+    public StackChangeOutcome.Forbidden? RefuseUse(IEnumerable<Privilege> reach) =>
+        NotAllowed(reach) is { Count: > 0 } refused
+            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Text(refused)}. Ask a user with the role operator. {RuleHint(refused)}")
+            : null;
+
+    /// <summary>Checks whether somebody with a role in one stack may deploy what uses things of others.</summary>
+    /// <param name="foreign">The result of <see cref="CrossStackReferenceFinder"/>.</param>
+    /// <returns>Null when they may.</returns>
+    public StackChangeOutcome.Forbidden? RefuseForeign(IEnumerable<Privilege> foreign) =>
+        Stack is not null && NotAllowed(foreign) is { Count: > 0 } refused
+            ? new StackChangeOutcome.Forbidden($"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Text(refused)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {RuleHint(refused)}")
+            : null;
+
+    /// <summary>Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.</summary>
+    /// <returns>Why not, for people; null when they may.</returns>
+    public string? RefuseImageName(string image) =>
+        NotAllowed([Privilege.Of("image.name", ImageReferenceParser.NameOf(ImageReferenceParser.Familiar(image)))]) is { Count: > 0 } refused
+            ? $"The nodes know the image only by its ID, because {Name} has no permission to set the name {image} for all stacks. A deploy from this machine uses it anyway. {RuleHint(refused)}"
+            : null;
+
+    private List<Privilege> NotAllowed(IEnumerable<Privilege> privileges) => Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
+
+    // To be pasted into an administrator's shell, and the values are the caller's: they are quoted.
+    private string RuleHint(List<Privilege> refused) =>
+        $"An administrator can allow it with: gantry user update {Name} {string.Join(' ', refused.Select(p => $"--allow-add '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
+}

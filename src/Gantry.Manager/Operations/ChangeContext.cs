@@ -1,0 +1,43 @@
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Operations;
+
+/// <summary>What a change works with. It contains all external input, so that a dry run and the real change have the same result.</summary>
+/// <param name="Actor">Who asked for it, as shown in events and deployments.</param>
+internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset Now, IdGenerator Ids)
+{
+    /// <summary>Records a requested change as a deployment; the reconcile loop then tracks its progress.</summary>
+    /// <param name="service">Null: the whole stack.</param>
+    public Deployment Begin(DeploymentTrigger kind, string stack, string? service, int from, int to, int? replicas = null)
+    {
+        var deployment = new Deployment(Ids.NextDeployment(), stack, service, kind, from, to, DeploymentState.Running, Actor.Name, Now) { Replicas = replicas };
+        Tx.Put(deployment);
+        return deployment;
+    }
+
+    /// <summary>Records a change of a single service: the stack's revision is unchanged.</summary>
+    public Deployment Begin(DeploymentTrigger kind, Service service, int? replicas = null)
+    {
+        var revision = Tx.State.FindStack(service.Stack)?.Revision ?? 0;
+        return Begin(kind, service.Stack, service.Name, revision, revision, replicas);
+    }
+
+    /// <summary>Reports that there is nothing to change; an earlier change may still be in progress.</summary>
+    /// <param name="service">Null: the whole stack.</param>
+    public StackChangeOutcome.Unchanged Unchanged(string stack, string? service, string reason)
+    {
+        var newest = Newest(stack, service);
+        return new StackChangeOutcome.Unchanged(stack, reason) { UnderWay = newest is { State: DeploymentState.Running } ? newest.Id : null };
+    }
+
+    /// <summary>The last deployment of the whole stack, or of this service alone if that is newer.</summary>
+    public Deployment? Newest(string stack, string? service) =>
+        Tx.State.DeploymentsOf(stack).LastOrDefault(d => d.Service is null || d.Service == service);
+
+    public void RecordEvent(string type, string message, string? stack = null, string? service = null) =>
+        Tx.AddEvent(new ClusterEvent(Now, type, message) { Stack = stack, Service = service, Actor = Actor.Name, Address = Actor.Address });
+}

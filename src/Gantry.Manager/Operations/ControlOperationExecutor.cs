@@ -1,0 +1,52 @@
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Operations;
+
+/// <summary>Commits a change that a user requested and reports its effects; a dry run only reports them.</summary>
+internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids, TimeProvider time)
+{
+    public ClusterRevision Revision => store.Current.Revision;
+
+    public Snapshot State => store.Current;
+
+    /// <param name="apply">Pure: may run several times, on the real transaction and on copies.</param>
+    public async ValueTask<StackChangeReport> RunAsync(
+        Func<ChangeContext, StackChangeOutcome> apply, Actor actor, bool dryRun, CancellationToken ct)
+    {
+        if (dryRun)
+        {
+            StackChangeOutcome? planned = null;
+            var state = store.Current;
+            var plan = PlanOf(tx => planned = apply(tx), actor, time.GetUtcNow(), state);
+            return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan };
+        }
+
+        var (outcome, @base, now) = await store.UpdateAsync(
+            tx =>
+            {
+                // Read here, so that deployments have their times in the order of their commits.
+                var context = new ChangeContext(tx, actor, time.GetUtcNow(), ids);
+                return (apply(context), tx.Base, context.Now);
+            },
+            ct);
+        return new StackChangeReport(outcome, IsDryRun: false, store.Current.Revision)
+        {
+            Plan = isMinimal => isMinimal && StackOf(outcome) is { } stack ? StackStateDiffBuilder.Nothing(stack, @base) : PlanOf(apply, actor, now, @base),
+        };
+    }
+
+    // The plan starts from exactly the state that the change was committed on, so it shows this change and no other.
+    private StackChangePlan? PlanOf(Func<ChangeContext, StackChangeOutcome> apply, Actor actor, DateTimeOffset now, Snapshot @base) =>
+        StackChangePlanner.Of(@base, store.Limits, tx => StackOf(apply(new ChangeContext(tx, actor, now, ids))), now, ids);
+
+    private static string? StackOf(StackChangeOutcome outcome) => outcome switch
+    {
+        StackChangeOutcome.DeploymentStarted made => made.Stack,
+        StackChangeOutcome.Unchanged unchanged => unchanged.Stack,
+        _ => null,
+    };
+}

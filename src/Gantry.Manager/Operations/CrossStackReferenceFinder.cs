@@ -1,0 +1,39 @@
+using Gantry.Manager.State;
+using Gantry.Model.Secrets;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Operations;
+
+/// <summary>
+/// Finds what a stack uses of others: whoever may change only one stack must not reach the data of another through it. Pure.
+/// </summary>
+internal static class CrossStackReferenceFinder
+{
+    /// <returns>One for each such field.</returns>
+    public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
+    [
+        .. stack.Networks.Where(n => n.External).Select(n => Privilege.Of($"networks.{n.Name}: external", "external.networks", n.Name)),
+        .. stack.Networks.Where(n => !n.External && state.FindNetwork(n.Name) is { } known && known.Stack != stack.Name).Select(n => Privilege.Of($"networks.{n.Name}: exists already", "external.networks", n.Name)),
+        .. stack.Volumes.Where(v => v.External).Select(v => Privilege.Of($"volumes.{v.Name}: external", "external.volumes", v.Name)),
+        .. stack.Volumes.Where(v => !v.External && IsOfOthers(state, stack.Name, v.Name)).Select(v => Privilege.Of($"volumes.{v.Name}: exists already", "external.volumes", v.Name)),
+        .. from service in stack.Services
+           from kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config]
+           from grant in service.Container.GrantsOf(kind)
+           where state.FindSecret(kind, grant.Source) is { } known && known.Stack != stack.Name
+           select Privilege.Of($"services.{service.Name}.{SecretKindNames.Of(kind)}s: {grant.Source}", $"external.{SecretKindNames.Of(kind)}s", grant.Source),
+        .. from service in stack.Services
+           from secret in service.Ingress.Select(r => r.BasicAuth).OfType<string>()
+           where state.FindSecret(SecretKind.Secret, secret) is { } known && known.Stack != stack.Name
+           select Privilege.Of($"services.{service.Name}.x-gantry.ingress.basic_auth: {secret}", "external.secrets", secret),
+    ];
+
+    // A volume that exists is used as it is.
+    private static bool IsOfOthers(Snapshot state, string stack, string volume) =>
+        state.FindVolume(volume)?.Stack != stack
+        && state.Nodes.Any(n => n.ForeignVolumes.Any(name => VolumeNameTemplate.Matches(volume, name)) || n.MadeVolumes?.Any(m => VolumeNameTemplate.Matches(volume, m.Name) && !IsLeftBy(stack, m)) == true);
+
+    // The name alone does not say it: shop_backup_data may be of shop or of shop_backup. It counts only for volumes without the label.
+    private static bool IsLeftBy(string stack, VolumeSpec made) => made.Stack is { } owner ? owner == stack : made.Name.StartsWith($"{stack}_", StringComparison.Ordinal);
+}

@@ -1,0 +1,20 @@
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Operations;
+
+/// <summary>Precondition on the version of a service that the caller last read: <c>If-Match</c> with its ETag.</summary>
+/// <param name="Seen">Null when none was given.</param>
+internal sealed record ServiceEtagPrecondition(ClusterRevision? Seen)
+{
+    public static readonly ServiceEtagPrecondition None = new((ClusterRevision?)null);
+
+    /// <returns>How it differs, for people; null when the precondition is met.</returns>
+    public string? Refuse(Snapshot state, Service service)
+    {
+        var now = state.ModifiedAt(StoredObjectKey.Of(service.Id));
+        return Seen is { } seen && now != seen
+            ? $"Service '{service.FullName}' has changed: it is at revision {now}, but the request expects {seen}. Read the service again, then retry."
+            : null;
+    }
+}

@@ -1,0 +1,47 @@
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Operations;
+
+/// <summary>
+/// Describes what <c>scale</c> and <c>update</c> changed. Shows only the names of variables: their values may be
+/// secrets.
+/// </summary>
+internal static class ServiceOverrideFormatter
+{
+    private const string Set = "(set by scale or update)";
+
+    public static IEnumerable<string> Of(Service service)
+    {
+        var (file, overrides) = (service.FileSpec, service.Overrides);
+        if (overrides.Replicas is { } replicas)
+            yield return $"replicas {replicas} (file: {file.Replicas})";
+        if (overrides.Image is { } image)
+            yield return $"image {image} (file: {file.Container.Image})";
+        foreach (var name in overrides.EnvAdd.Keys.Order(StringComparer.Ordinal))
+            yield return $"environment +{name}";
+        foreach (var name in overrides.EnvRemove.Order(StringComparer.Ordinal))
+            yield return $"environment -{name}";
+    }
+
+    /// <summary>The overrides that the next deploy discards, one sentence each. Overrides that match the new file are not listed.</summary>
+    public static IEnumerable<string> Replaced(Service service, ServiceSpec next)
+    {
+        var overrides = service.Overrides;
+        if (overrides.Replicas is { } replicas && replicas != next.Replicas)
+            yield return $"{service.FullName}: replicas {replicas} {Set} replaced by {next.Replicas} from the compose file.";
+        if (overrides.Image is { } image && image != next.Container.Image)
+            yield return $"{service.FullName}: image {image} {Set} replaced by {next.Container.Image} from the compose file.";
+
+        var environment = next.Container.Environment;
+        foreach (var (name, value) in overrides.EnvAdd.OrderBy(v => v.Key, StringComparer.Ordinal))
+        {
+            if (!environment.TryGetValue(name, out var written))
+                yield return $"{service.FullName}: variable {name} {Set} removed, because it is not in the compose file.";
+            else if (written != value)
+                yield return $"{service.FullName}: variable {name} {Set} reset to the value from the compose file.";
+        }
+
+        foreach (var name in overrides.EnvRemove.Where(environment.ContainsKey).Order(StringComparer.Ordinal))
+            yield return $"{service.FullName}: variable {name}, which 'gantry service update' had removed, is restored from the compose file.";
+    }
+}

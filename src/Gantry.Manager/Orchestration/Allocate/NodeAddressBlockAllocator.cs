@@ -1,0 +1,106 @@
+using System.Net;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Networks;
+using Blocks = System.Collections.Generic.IReadOnlyDictionary<Gantry.Model.Ids.NodeId, System.Collections.Generic.IReadOnlyList<string>>;
+
+namespace Gantry.Manager.Orchestration.Allocate;
+
+/// <summary>
+/// Divides a subnet that is the same on all nodes: an IPv4 one that a file sets, and every IPv6 one. Each node gives its containers
+/// addresses from blocks of its own, and gets further ones as its tasks need them, so that all addresses can be used wherever the
+/// tasks are. Pure.
+/// </summary>
+internal static class NodeAddressBlockAllocator
+{
+    /// <returns>The network with enough IPv4 addresses for the tasks of these nodes; the same object if it had them.</returns>
+    public static Network Assign(Snapshot state, Network network, IEnumerable<NodeId> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            var subnet = network.Subnets.GetValueOrDefault(node) ?? network.Spec.Subnet ?? "";
+            var blocks = new SharedSubnet(state, network, IPNetwork.Parse(subnet), network.Spec.Addresses).Extend(network.Blocks, node);
+            if (blocks is null)
+                network = WithProblem(network, node, $"Network '{network.Name}' has no free IP addresses for this node: subnet {network.Spec.Subnet} is full. Stop tasks that use the network, or give it a larger subnet.");
+            else if (blocks != network.Blocks || !network.Subnets.ContainsKey(node) || network.Problems.ContainsKey(node))
+                network = network with { Subnets = new Dictionary<NodeId, string>(network.Subnets) { [node] = subnet }, Blocks = blocks, Problems = network.Problems.Where(p => p.Key != node).ToDictionary() };
+        }
+
+        return network;
+    }
+
+    /// <returns>The network with IPv6 addresses for the tasks of these nodes, as far as there are any; the same object if it had them.</returns>
+    public static Network AssignIpv6(Snapshot state, Network network, IEnumerable<NodeId> nodes)
+    {
+        if (!network.Spec.SpansNodes || network.Spec.Ipv6SubnetIn($"{state.Settings.ClusterId}") is not { } text)
+            return network;
+        var subnet = new SharedSubnet(state, network, IPNetwork.Parse(text), network.Spec.Ipv6Addresses);
+        var blocks = nodes.Aggregate(network.Ipv6Blocks, (given, node) => subnet.Extend(given, node) ?? given);
+        return blocks == network.Ipv6Blocks ? network : network with { Ipv6Blocks = blocks };
+    }
+
+    private static Network WithProblem(Network network, NodeId node, string problem) =>
+        network.Problems.GetValueOrDefault(node) == problem ? network : network with { Problems = new Dictionary<NodeId, string>(network.Problems) { [node] = problem } };
+
+    /// <summary>The subnet of a network in one IP version.</summary>
+    private sealed class SharedSubnet(Snapshot state, Network network, IPNetwork whole, IpamSpec? rules)
+    {
+        /// <summary>A block is a sixteenth of the subnet, within the bounds below.</summary>
+        private const int FurtherBits = 4;
+
+        private const int FewestHostBits = 2;
+        private const int MostIpv4HostBits = 8;
+
+        /// <summary>The kernel needs an entry for each IPv6 address of another node.</summary>
+        private const int MostIpv6HostBits = 5;
+
+        private readonly List<IPAddress> _unusable =
+        [
+            .. NetworkSubnetCalculator.ReservedIn(whole, rules).Union(
+                from service in state.Services
+                where !service.IsRemoved
+                from address in service.Spec.Container.FixedAddresses()
+                where address.Network == network.Name
+                select IPAddress.Parse(address.Address)),
+        ];
+
+        /// <returns>The same object if the node has enough addresses; null if it cannot get enough.</returns>
+        public Blocks? Extend(Blocks blocks, NodeId node)
+        {
+            var needed = Math.Max(1, AddressesOn(node));
+            return Extend(blocks, node, needed) ?? Extend(blocks.Where(b => b.Key == node || AddressesOn(b.Key) > 0).ToDictionary(), node, needed);
+        }
+
+        private Blocks? Extend(Blocks blocks, NodeId node, int needed)
+        {
+            var own = (blocks.GetValueOrDefault(node) ?? []).Select(b => IPNetwork.Parse(b)).ToList();
+            var room = own.Sum(RoomIn);
+            if (room >= needed)
+                return blocks;
+            var taken = blocks.Values.SelectMany(b => b).Select(b => IPNetwork.Parse(b)).ToList();
+            if (NetworkSubnetCalculator.VirtualRangeOf(whole) is { } ofServices)
+                taken.Add(ofServices);
+            foreach (var block in AllBlocks().TakeWhile(_ => room < needed).Where(b => !taken.Exists(t => t.Overlaps(b)) && RoomIn(b) > 0))
+            {
+                own.Add(block);
+                room += RoomIn(block);
+            }
+
+            return room < needed ? null : new Dictionary<NodeId, IReadOnlyList<string>>(blocks) { [node] = [.. own.Select(b => $"{b}")] };
+        }
+
+        private int RoomIn(IPNetwork block) => (int)block.Size() - _unusable.Count(block.Contains);
+
+        private IEnumerable<IPNetwork> AllBlocks()
+        {
+            var range = IPNetwork.TryParse(rules?.IpRange, out var part) && whole.Overlaps(part) ? part : whole;
+            var most = whole.BaseAddress.IsIpv6() ? MostIpv6HostBits : MostIpv4HostBits;
+            return range.Split(Math.Min(range.HostBits(), Math.Clamp(range.HostBits() - FurtherBits, FewestHostBits, most)));
+        }
+
+        private int AddressesOn(NodeId node) =>
+            state.TasksOn(node).Count(t => t.HoldsResources
+                && state.FindRevision(t.ServiceId, t.Revision) is { } revision
+                && revision.Container.Networks.Any(n => n.Network == network.Name && (whole.BaseAddress.IsIpv6() ? n.Ipv6Address : n.Ipv4Address) is null));
+    }
+}

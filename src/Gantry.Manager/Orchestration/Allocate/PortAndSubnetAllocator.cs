@@ -1,0 +1,142 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Allocate;
+
+/// <summary>
+/// Allocates what tasks assigned to a node need before they can run: a subnet per network on that node, and published
+/// ports that the file left open. Idempotent.
+/// </summary>
+internal static class PortAndSubnetAllocator
+{
+    public static void Apply(Transaction tx, IEnumerable<ServiceId> services)
+    {
+        var strays = new SubnetsOutsideNodeRange(tx);
+        foreach (var id in services)
+        {
+            if (tx.IsFull)
+                return;
+            if (tx.State.Find(id) is not { IsRemoved: false } service)
+                continue;
+            var nodes = NodesOf(tx.State, service);
+            foreach (var attachment in service.Container.Networks)
+                GiveRanges(tx, attachment.Network, nodes, strays);
+        }
+    }
+
+    /// <summary>Releases what was allocated to removed nodes: their subnets become free.</summary>
+    public static void ForgetRemovedNodes(Transaction tx)
+    {
+        var state = tx.State;
+        foreach (var network in state.Networks.Where(n => n.Subnets.Keys.Concat(n.Problems.Keys).Any(IsGone)).TakeWhile(_ => !tx.IsFull))
+            tx.Put(network with { Subnets = Known(network.Subnets), Blocks = Known(network.Blocks), Ipv6Blocks = Known(network.Ipv6Blocks), Problems = Known(network.Problems) });
+
+        bool IsGone(NodeId id) => state.Find(id) is null;
+
+        Dictionary<NodeId, T> Known<T>(IReadOnlyDictionary<NodeId, T> all) => all.Where(of => !IsGone(of.Key)).ToDictionary();
+    }
+
+    private static List<Node> NodesOf(Snapshot state, Service service) =>
+        [.. state.TasksOf(service.Id).Where(t => t.HoldsResources).Select(t => t.NodeId).Distinct().Order().Select(id => id is { } known ? state.Find(known) : null).OfType<Node>()];
+
+    /// <summary>
+    /// Chooses numbers for published ports that are written without one. Runs before any task is created: a service
+    /// whose port cannot be assigned waits.
+    /// </summary>
+    public static void ChoosePorts(Transaction tx, IEnumerable<ServiceId> services)
+    {
+        foreach (var id in services)
+        {
+            if (tx.IsFull)
+                return;
+            if (tx.State.Find(id) is { IsRemoved: false } service)
+                ChoosePorts(tx, service);
+        }
+    }
+
+    private static void ChoosePorts(Transaction tx, Service service)
+    {
+        string? problem = null;
+        foreach (var port in service.Spec.Ports)
+        {
+            if (service.Numbered(port).Published != 0)
+                continue;
+            switch (PublishedPortAllocator.Choose(service.FullName, port, [.. Claims(tx.State)]))
+            {
+                case PortAllocation.AllocatedPort(var number):
+                    service = service with { ChosenPorts = new Dictionary<string, int>(service.ChosenPorts) { [Service.KeyOf(port)] = number } };
+                    tx.Put(service);
+                    break;
+                case PortAllocation.Exhausted(var reason):
+                    problem = reason;
+                    break;
+            }
+        }
+
+        if (problem != service.PortProblem)
+            tx.Put(service with { PortProblem = problem });
+    }
+
+    // If only one node publishes a port, it is not known beforehand which node that will be.
+    private static IEnumerable<PortClaim> Claims(Snapshot state) =>
+        from service in state.Services
+        where !service.IsRemoved
+        from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)
+        select new PortClaim(service.FullName, port);
+
+    private static void GiveRanges(Transaction tx, string network, List<Node> nodes, SubnetsOutsideNodeRange strays)
+    {
+        if (tx.State.FindNetwork(network) is not { } known || known.Spec.External)
+            return;
+        var next = known.Spec.HasOneSubnet ? NodeAddressBlockAllocator.Assign(tx.State, known, nodes.Select(n => n.Id)) : WithRanges(tx.State, known, nodes, strays);
+        next = NodeAddressBlockAllocator.AssignIpv6(tx.State, next, nodes.Select(n => n.Id));
+        if (next != known)
+            tx.Put(next);
+    }
+
+    private static Network WithRanges(Snapshot state, Network known, List<Node> nodes, SubnetsOutsideNodeRange strays)
+    {
+        // Usually nothing has to be allocated: avoid copying networks with many nodes.
+        var given = nodes.Where(n => !HasRange(known, n) || known.Problems.ContainsKey(n.Id))
+            .Select(n => (Node: n.Id, Range: HasRange(known, n) ? (known.Subnets[n.Id], null) : RangeFor(state, known, n, strays)))
+            .Where(g => g.Range.Problem != known.Problems.GetValueOrDefault(g.Node) || (g.Range.Subnet is { } subnet && subnet != known.Subnets.GetValueOrDefault(g.Node)))
+            .ToList();
+        if (given.Count == 0)
+            return known;
+        var (subnets, problems) = (new Dictionary<NodeId, string>(known.Subnets), new Dictionary<NodeId, string>(known.Problems));
+        foreach (var (node, range) in given)
+        {
+            if (range.Subnet is not null)
+                subnets[node] = range.Subnet;
+            problems.Remove(node);
+            if (range.Problem is not null)
+                problems[node] = range.Problem;
+        }
+
+        return known with { Subnets = subnets, Problems = problems };
+    }
+
+    private static (string? Subnet, string? Problem) RangeFor(Snapshot state, Network network, Node node, SubnetsOutsideNodeRange strays)
+    {
+        if (network.Spec.Subnet is { } fromFile)
+            return (fromFile, null);
+
+        List<string> taken = [.. state.Networks.Select(n => n.Subnets.GetValueOrDefault(node.Id)).OfType<string>(), .. strays.Known];
+        var foreign = node.ForeignRanges.Concat(node.RefusedRanges.Select(r => r.Subnet)).ToList();
+        return new SubnetPool(state.Settings.AddressPool, foreign: foreign).Next(node.Index, network.Spec.Name, taken) switch
+        {
+            SubnetAllocation.AllocatedSubnet(var subnet) => (subnet, null),
+            SubnetAllocation.Exhausted(var reason) => (null, reason),
+            var other => throw new InvalidOperationException($"Unexpected subnet allocation: {other}."),
+        };
+    }
+
+    // Later conflicts with foreign networks do not change a subnet: only the node itself can tell a subnet that it
+    // could not use from one that containers already use.
+    private static bool HasRange(Network network, Node node) =>
+        network.Subnets.TryGetValue(node.Id, out var range)
+        && (network.Spec.Subnet is not null || !node.RefusedRanges.Contains(new SubnetConflict(network.Spec.Name, range)));
+}

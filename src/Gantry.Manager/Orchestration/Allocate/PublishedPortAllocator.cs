@@ -1,0 +1,117 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Allocate;
+
+/// <summary>
+/// Chooses ports for services that publish one without naming it, and finds services that claim the same port. Pure:
+/// ports already chosen are stored in <c>Service.ChosenPorts</c> and passed in.
+/// </summary>
+internal static class PublishedPortAllocator
+{
+    // Below Linux's own ephemeral range (32768 and up), so that no outgoing connection of a node holds one.
+    public const int First = 30_000;
+    public const int Last = 32_767;
+
+    /// <summary>
+    /// Chooses the lowest free port if the file gives a range, as the engine does. Otherwise the search starts at a
+    /// hash of the service and its port, so that a service gets the same port in every cluster where it is free.
+    /// </summary>
+    /// <param name="service">The service's full name.</param>
+    /// <param name="port">Its published port is 0.</param>
+    /// <param name="taken">Every published port in the cluster, including chosen ones and ports of mode host.</param>
+    public static PortAllocation Choose(string service, PublishedPort port, IReadOnlyList<PortClaim> taken)
+    {
+        var (first, last) = port.ChosenFrom is { } range ? (range.First, range.Last) : (First, Last);
+        var count = last - first + 1;
+        var used = new bool[count];
+        foreach (var claim in taken)
+        {
+            var offset = claim.Port.Published - first;
+            if (offset >= 0 && offset < count
+                && string.Equals(claim.Port.Protocol, port.Protocol, StringComparison.OrdinalIgnoreCase)
+                && PortClaim.SharesAddress(claim.Port.HostIp, port.HostIp))
+            {
+                used[offset] = true;
+            }
+        }
+
+        var start = port.ChosenFrom is null ? (int)(StableHash.Of(service, $"{port.HostIp}:{port.Protocol}", port.Target) % (ulong)count) : 0;
+        for (var i = 0; i < count; i++)
+        {
+            var offset = (start + i) % count;
+            if (!used[offset])
+                return new PortAllocation.AllocatedPort(first + offset);
+        }
+
+        return new PortAllocation.Exhausted(
+            $"No free port for {port.Target}/{port.Protocol} of service '{service}': all ports of {first}-{last} are in use. "
+            + "Set a published port outside this range, or remove a published port.");
+    }
+
+    /// <returns>
+    /// Why <paramref name="claim"/> conflicts with <paramref name="others"/>, naming the owner; null when it does not.
+    /// The claim itself may be among the others, once.
+    /// </returns>
+    public static string? Conflict(PortClaim claim, IReadOnlyList<PortClaim> others)
+    {
+        var isSelfSeen = false;
+        foreach (var other in others)
+        {
+            if (!isSelfSeen && other == claim)
+            {
+                isSelfSeen = true;
+                continue;
+            }
+
+            if (claim.ConflictsWith(other))
+                return ReasonFor(claim, other);
+        }
+
+        return null;
+    }
+
+    private static string ReasonFor(PortClaim claim, PortClaim other)
+    {
+        var port = $"{claim.Port.Published}/{claim.Port.Protocol}";
+        if (other.Owner == claim.Owner)
+            return $"Port {port} is published twice by service '{claim.Owner}'. Remove the duplicate.";
+
+        var where = other.Port.HostIp is null or "" ? "" : $" on {other.Port.HostIp}";
+        return $"Port {port} is already published by service '{other.Owner}'{where}. Choose another port or remove it.";
+    }
+}
+
+/// <summary>The node port chosen for a published port that names none, or why none is available.</summary>
+internal abstract record PortAllocation
+{
+    private PortAllocation()
+    {
+    }
+
+    internal sealed record AllocatedPort(int Published) : PortAllocation;
+
+    /// <param name="Reason">For people.</param>
+    internal sealed record Exhausted(string Reason) : PortAllocation;
+}
+
+/// <summary>A published port and the service that owns it.</summary>
+/// <param name="Owner">The service's full name, for example <c>shop_web</c>.</param>
+internal sealed record PortClaim(string Owner, PublishedPort Port)
+{
+    /// <summary>
+    /// "Every address" conflicts with any address. Two ports of mode host conflict only on the same node, which the
+    /// scheduler prevents.
+    /// </summary>
+    public bool ConflictsWith(PortClaim other) =>
+        Port.Published > 0
+        && Port.Published == other.Port.Published
+        && string.Equals(Port.Protocol, other.Port.Protocol, StringComparison.OrdinalIgnoreCase)
+        && (Port.Mode == PublishMode.Ingress || other.Port.Mode == PublishMode.Ingress)
+        && SharesAddress(Port.HostIp, other.Port.HostIp);
+
+    public static bool SharesAddress(string? left, string? right) =>
+        IsEveryAddress(left) || IsEveryAddress(right) || left == right;
+
+    public static bool IsEveryAddress(string? hostIp) => hostIp is null or "" or "0.0.0.0" or "::";
+}

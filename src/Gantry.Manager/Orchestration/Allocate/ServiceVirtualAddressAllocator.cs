@@ -1,0 +1,63 @@
+using System.Net;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Networks;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Allocate;
+
+/// <summary>
+/// Gives each service an address of its own on each of its networks, which stays the same while replicas come and go: many
+/// programs resolve a name only once. Idempotent.
+/// </summary>
+internal static class ServiceVirtualAddressAllocator
+{
+    public static void Assign(Transaction tx, IEnumerable<ServiceId> services)
+    {
+        if (NodeSubnetCalculator.VirtualOf(tx.State.Settings.AddressPool) is not { } range)
+            return;
+        HashSet<string>? taken = null;
+        foreach (var id in services.TakeWhile(_ => !tx.IsFull))
+        {
+            if (tx.State.Find(id) is not { IsRemoved: false } service)
+                continue;
+            var networks = NetworksOf(tx.State, service);
+            if (networks.Count == service.VirtualAddresses.Count && networks.All(n => IsGiven(service, n, range)))
+                continue;
+            taken ??= [.. tx.State.Services.SelectMany(s => s.VirtualAddresses.Values)];
+            var given = new Dictionary<string, string>();
+            foreach (var network in networks)
+            {
+                if ((IsGiven(service, network, range) ? service.VirtualAddresses[network] : Next(range, service, network, taken)) is { } address)
+                    given[network] = address;
+            }
+
+            if (given.Count != service.VirtualAddresses.Count || given.Except(service.VirtualAddresses).Any())
+                tx.Put(service with { VirtualAddresses = given });
+        }
+    }
+
+    private static List<string> NetworksOf(Snapshot state, Service service) =>
+        service.Spec is { Mode: ServiceMode.Replicated or ServiceMode.Global, EndpointMode: null or EndpointMode.Vip } && service.OneOffOf is null
+            ? [.. service.Container.Networks.Select(n => n.Network).Distinct().Where(n => state.FindNetwork(n) is { Spec.SpansNodes: true })]
+            : [];
+
+    private static bool IsGiven(Service service, string network, IPNetwork range) =>
+        service.VirtualAddresses.TryGetValue(network, out var address) && range.Contains(IPAddress.Parse(address));
+
+    /// <returns>Null if all are in use: the name then resolves to the replicas' addresses.</returns>
+    // By the name, so that a stack that was removed and deployed again has the same addresses where they are free.
+    private static string? Next(IPNetwork range, Service service, string network, HashSet<string> taken)
+    {
+        var room = (1u << (32 - range.PrefixLength)) - 2;
+        var start = (uint)(StableHash.Of(service.FullName, network, 0) % room);
+        for (var i = 0u; i < room; i++)
+        {
+            var address = $"{range.AddressAt(1 + ((start + i) % room))}";
+            if (taken.Add(address))
+                return address;
+        }
+
+        return null;
+    }
+}

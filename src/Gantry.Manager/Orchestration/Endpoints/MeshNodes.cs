@@ -1,0 +1,64 @@
+using Gantry.Manager.State;
+using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
+using Gantry.Model.Settings;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Orchestration.Endpoints;
+
+/// <summary>The nodes between which containers reach each other, and the parts that networks have on them. Pure.</summary>
+internal sealed class MeshNodes
+{
+    private static readonly IReadOnlyList<string> None = [];
+
+    private readonly object _nodes;
+    private readonly object _networks;
+    private readonly ClusterSettings _settings;
+    private readonly Dictionary<string, (Network Network, IReadOnlyList<string> Parts)> _parts;
+
+    private readonly SharedSubnetAddressMap _blocks;
+
+    private MeshNodes(Snapshot state, MeshNodes? before)
+    {
+        (_nodes, _networks, _settings) = (state.Tables.Nodes, state.Tables.Networks, state.Settings);
+        _blocks = SharedSubnetAddressMap.Of(state, before?._blocks);
+        var isSame = before is not null && ReferenceEquals(before._nodes, _nodes) && before._settings == _settings && _blocks.IsSameAs(before._blocks);
+        Mesh = isSame ? before!.Mesh : MeshOf(state, _blocks, before?.Mesh);
+        _parts = before is not null && ReferenceEquals(before._networks, _networks)
+            ? before._parts
+            : state.Networks.Where(n => n.Spec.SpansNodes).ToDictionary(n => n.Name, n => (n, PartsOf(n, before)), StringComparer.Ordinal);
+    }
+
+    /// <summary>The same object as before if unchanged.</summary>
+    public AssignedMesh Mesh { get; }
+
+    /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
+    public static MeshNodes Of(Snapshot state, MeshNodes? before = null) => new(state, before);
+
+    /// <summary>Subnets of a network, given by its full name, on all nodes; none if it does not span nodes.</summary>
+    public IReadOnlyList<string> PartsOf(string network) => _parts.GetValueOrDefault(network).Parts ?? None;
+
+    private static IReadOnlyList<string> PartsOf(Network network, MeshNodes? before) =>
+        before?._parts.GetValueOrDefault(network.Name) is { } known && ReferenceEquals(known.Network, network)
+            ? known.Parts
+            : [.. network.Subnets.OrderBy(s => s.Key).Select(s => s.Value).Distinct()];
+
+    private static AssignedMesh MeshOf(Snapshot state, SharedSubnetAddressMap blocks, AssignedMesh? before)
+    {
+        var isEncrypted = state.Settings.Mesh != NodeTrafficEncryptionMode.Off;
+        List<MeshNode> nodes =
+        [
+            .. from node in state.Nodes
+               where isEncrypted ? node.Mesh is not null : node.State != NodeState.Unknown
+               orderby node.Index
+               select new MeshNode(node.Id, node.Name, node.Address, $"{NodeSubnetCalculator.Of(state.Settings.AddressPool, node.Index)}")
+               {
+                   PublicKey = node.Mesh?.PublicKey,
+                   Port = node.Mesh?.Port ?? 0,
+                   Blocks = blocks.On(node.Id),
+                   Ipv6Blocks = blocks.Ipv6On(node.Id),
+               },
+        ];
+        return before is not null && before.IsEncrypted == isEncrypted && before.Nodes.SequenceEqual(nodes) ? before : new AssignedMesh(isEncrypted, nodes);
+    }
+}

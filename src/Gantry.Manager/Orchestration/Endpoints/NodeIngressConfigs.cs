@@ -1,0 +1,136 @@
+using Gantry.Manager.State;
+using Gantry.Model.Certificates;
+using Gantry.Model.Ids;
+using Gantry.Model.Ingress;
+using Gantry.Model.Secrets;
+using Gantry.Model.Services;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Orchestration.Endpoints;
+
+/// <summary>What the ingress of each node answers, for one snapshot. Pure.</summary>
+internal sealed class NodeIngressConfigs
+{
+    /// <summary>A node with this label set to <c>false</c> runs no ingress.</summary>
+    public const string NodeLabel = "gantry.ingress";
+
+    private readonly Snapshot _state;
+    private readonly TableVersions _read;
+    private readonly IngressRouteInputs _input;
+    private readonly List<IReadOnlyList<ServiceEndpoint>> _endpoints;
+
+    private NodeIngressConfigs(Snapshot state, TableVersions read, ServiceEndpoints endpoints, NodeIngressConfigs? before)
+    {
+        (_state, _read) = (state, read);
+        _input = before is not null && read == before._read ? before._input : InputOf(state, read, before);
+        _endpoints = [.. _input.Services.Select(endpoints.On)];
+        var isUnchanged = before is not null && ReferenceEquals(before._input, _input) && before._endpoints.SequenceEqual(_endpoints, ReferenceEqualityComparer.Instance);
+        Mark = isUnchanged ? before!.Mark : new object();
+    }
+
+    /// <summary>The same object as long as no node's ingress has anything new to answer. Nodes report their load every few seconds.</summary>
+    public object Mark { get; }
+
+    /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
+    public static NodeIngressConfigs Of(Snapshot state, ServiceEndpoints endpoints, NodeIngressConfigs? before = null)
+    {
+        var read = new TableVersions(state.Tables.Services, state.Tables.GetNameTable<StoredIngressCertificate>(), state.Tables.Secrets, state.Tables.Nodes);
+        return new NodeIngressConfigs(state, read, endpoints, before);
+    }
+
+    /// <summary>With the containers of all nodes that this one can reach.</summary>
+    public IngressConfig For(NodeId node) => !IsOn(node) ? IngressConfig.None : _input.Shared with
+    {
+        Services =
+        [
+            .. _input.Services.Zip(_endpoints, (s, endpoints) => new IngressBackendService(s.Stack, s.Name, s.Spec.Ingress, [.. endpoints.Where(e => e.IsFor(node)).Select(e => e.Address)])
+            {
+                IsPaused = s.IsIngressPaused,
+                EarlierPorts = EarlierPortsOf(s, endpoints),
+                AuthServices = GetAuthServices(s),
+            }),
+        ],
+    };
+
+    /// <summary>Whether the node's ingress needs this version: other nodes get neither passwords nor keys.</summary>
+    public bool Needs(NodeId node, SecretKind kind, string name, int version) => IsOn(node) && (kind == SecretKind.Certificate
+        ? _input.Shared.Certificates.Any(c => c.Name == name && c.Version == version)
+        : kind == SecretKind.Secret && _input.Shared.Passwords.Any(p => p.Secret == name && p.Version == version));
+
+    private static IngressRouteInputs InputOf(Snapshot state, TableVersions read, NodeIngressConfigs? before)
+    {
+        var isSame = before is not null && read with { Nodes = before._read.Nodes } == before._read;
+        var services = isSame ? before!._input.Services : RoutedIn(state);
+        var shared = isSame ? before!._input.Shared : SharedOf(state, services);
+        var without = state.Nodes.Where(n => n.Labels.GetValueOrDefault(NodeLabel) == "false").Select(n => n.Id).ToHashSet();
+        return before is not null && before._input.Equals(services, shared, without) ? before._input : new IngressRouteInputs(services, shared, without);
+    }
+
+    private Dictionary<string, int>? EarlierPortsOf(Service service, IReadOnlyList<ServiceEndpoint> endpoints)
+    {
+        Dictionary<string, int>? ports = null;
+        var moved =
+            from endpoint in endpoints
+            from earlier in endpoint.EarlierSpec(_state, service)?.Ingress ?? []
+            from route in service.FileSpec.Ingress
+            where route.Port != earlier.Port && route.Claims.Intersect(earlier.Claims).Any()
+            select (Key: IngressBackendService.KeyOf(endpoint.Address, route), earlier.Port);
+        foreach (var (key, port) in moved)
+            (ports ??= [])[key] = port;
+        return ports;
+    }
+
+    private static List<Service> RoutedIn(Snapshot state) =>
+    [
+        .. state.Services.Where(s => s is { IsRemoved: false, Spec.Ingress.Count: > 0 })
+            .SelectMany(s => AuthServiceResolver.Resolve(state.Services, s).Select(auth => auth.Service).Append(s))
+            .DistinctBy(s => s.Id).OrderBy(s => s.FullName, StringComparer.Ordinal),
+    ];
+
+    private Dictionary<string, string>? GetAuthServices(Service service) => service.Spec.Ingress.Any(route => route.ForwardAuth is not null)
+        ? AuthServiceResolver.Resolve(_state.Services, service).ToDictionary(auth => auth.Name, auth => auth.Service.FullName)
+        : null;
+
+    private bool IsOn(NodeId node) => _input.Services.Count > 0 && !_input.NodesWithout.Contains(node);
+
+    private static IngressConfig SharedOf(Snapshot state, List<Service> services)
+    {
+        var routes = services.SelectMany(s => s.Spec.Ingress).ToList();
+        return services.Count == 0 ? IngressConfig.None : new IngressConfig([])
+        {
+            Certificates =
+            [
+                .. from shown in routes.SelectMany(GeneratedIngressCertificateNames.For)
+                   let certificate = shown.Names.Select(state.FindCertificate).FirstOrDefault(c => c?.Version > 0)
+                   where certificate is not null
+                   group shown.Host by certificate into hosts
+                   orderby hosts.Key.Name
+                   select new IngressCertificate(hosts.Key.Name, hosts.Key.Version, [.. hosts.Distinct().Order(StringComparer.Ordinal)]) { Fingerprint = StableHash.Sha256Hex(hosts.Key.Chain) },
+            ],
+            Passwords =
+            [
+                .. routes.Select(r => r.BasicAuth).OfType<string>().Distinct().Order(StringComparer.Ordinal)
+                    .Select(s => state.FindSecret(SecretKind.Secret, s)).OfType<StoredSecretVersion>().Select(s => new IngressBasicAuthSecret(s.Name, s.Version) { Fingerprint = s.Fingerprint }),
+            ],
+            Challenges = [.. state.Certificates.SelectMany(c => c.Challenges)],
+            PublishedPorts = [.. PublishedTcp(state)],
+        };
+    }
+
+    /// <summary>The TCP ports that services publish, on any node.</summary>
+    public static IEnumerable<IngressPortConflict> PublishedTcp(Snapshot state) =>
+        from service in state.Services
+        where service is { IsRemoved: false, IsStopped: false }
+        from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)
+        where port is { Protocol: "tcp", Published: > 0 }
+        orderby port.Published, service.FullName
+        select new IngressPortConflict(port.Published, service.FullName);
+
+    private sealed record TableVersions(object Services, object Certificates, object Secrets, object Nodes);
+
+    private sealed record IngressRouteInputs(List<Service> Services, IngressConfig Shared, HashSet<NodeId> NodesWithout)
+    {
+        public bool Equals(List<Service> services, IngressConfig shared, HashSet<NodeId> without) =>
+            services.SequenceEqual(Services) && without.SetEquals(NodesWithout) && (ReferenceEquals(shared, Shared) || JsonWithoutDefaults.Write(shared) == JsonWithoutDefaults.Write(Shared));
+    }
+}

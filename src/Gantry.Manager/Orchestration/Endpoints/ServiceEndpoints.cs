@@ -1,0 +1,85 @@
+using System.Net;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Networks;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Endpoints;
+
+/// <summary>
+/// The containers that get requests from outside for a service, for one snapshot: published ports and ingress lead to them. Pure.
+/// Lists that are unchanged since the previous snapshot are the same objects.
+/// </summary>
+internal sealed class ServiceEndpoints
+{
+    private readonly Snapshot _state;
+    private readonly DnsPublishedNodes _nodes;
+    private readonly Dictionary<ServiceId, CachedEndpoints> _known = [];
+    private readonly Dictionary<ServiceId, CachedEndpoints> _before;
+
+    private ServiceEndpoints(Snapshot state, DnsPublishedNodes nodes, ServiceEndpoints? before) =>
+        (_state, _nodes, _before) = (state, nodes, before?._known ?? []);
+
+    public static ServiceEndpoints Of(Snapshot state, DnsPublishedNodes nodes, ServiceEndpoints? before = null) => new(state, nodes, before);
+
+    /// <summary>Not for concurrent use: ask for all services that matter before the result is shared.</summary>
+    public IReadOnlyList<ServiceEndpoint> On(Service service)
+    {
+        if (!_known.TryGetValue(service.Id, out var known))
+            _known[service.Id] = known = Read(service, _before.GetValueOrDefault(service.Id));
+        return known.All;
+    }
+
+    private CachedEndpoints Read(Service service, CachedEndpoints? before)
+    {
+        var (tasks, serving) = (_state.MarkOf(service.Id), service.ServingRevision);
+        if (before is not null && ReferenceEquals(before.Tasks, tasks) && before.Serving == serving && ReferenceEquals(before.Nodes, _nodes.Names))
+            return before;
+
+        // A silent node still sends its own clients to its tasks.
+        var selected = ServingTaskSelector.Select(_state, service.Id, serving);
+        var sharedIds = selected.Select(t => t.Id).ToHashSet();
+        List<ServiceEndpoint> all =
+        [
+            .. from task in selected.UnionBy(ServiceTask.Serving(_state.TasksOf(service.Id), serving), t => t.Id)
+               orderby task.Slot, task.CreatedAt, task.Id
+               let endpoint = OfTask(service, task)
+               where endpoint is not null
+               select endpoint with { Revision = task.Revision, IsShared = endpoint.IsShared && sharedIds.Contains(task.Id) },
+        ];
+
+        // A fixed address of a global service is the same on every node.
+        var repeated = all.Where(e => e.IsShared).GroupBy(e => e.Address, StringComparer.Ordinal).Where(same => same.Count() > 1).Select(same => same.Key).ToHashSet();
+        if (repeated.Count > 0)
+            all = [.. all.Select(e => repeated.Contains(e.Address) ? e with { IsShared = false } : e)];
+        return new CachedEndpoints(tasks, serving, _nodes.Names, before is not null && before.All.SequenceEqual(all) ? before.All : all);
+    }
+
+    // An address on an external network may exist on other nodes too.
+    private ServiceEndpoint? OfTask(Service service, ServiceTask task)
+    {
+        if (task.NodeId is not { } id || _state.Find(id) is not { } node)
+            return null;
+        if (task.Observed.Addresses.Count == 0)
+            return service.Container.Namespaces?.Network == "host" ? new ServiceEndpoint(id, "127.0.0.1", IsShared: false) : null;
+        var range = NodeSubnetCalculator.Of(_state.Settings.AddressPool, node.Index);
+        var shared = task.Observed.Addresses.FirstOrDefault(a => range.Contains(IPAddress.Parse(a.Address)))
+            ?? task.Observed.Addresses.FirstOrDefault(a => _state.FindNetwork(a.Network) is { Spec.HasOneSubnet: true });
+        return new ServiceEndpoint(id, (shared ?? task.Observed.Addresses[0]).Address, shared is not null);
+    }
+
+    private sealed record CachedEndpoints(object? Tasks, int? Serving, object Nodes, IReadOnlyList<ServiceEndpoint> All);
+}
+
+/// <param name="IsShared">Other nodes can reach it.</param>
+internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShared)
+{
+    /// <summary>Of its service. During an update, the container listens on the ports of this one.</summary>
+    public int Revision { get; init; }
+
+    public bool IsFor(NodeId node) => IsShared || Node == node;
+
+    /// <returns>What its service was last deployed with at its revision; null if that is the current one, or unknown.</returns>
+    public ServiceSpec? EarlierSpec(Snapshot state, Service service) => Revision == service.Revision ? null : state.FindRevision(service.Id, Revision)?.FileSpec;
+}

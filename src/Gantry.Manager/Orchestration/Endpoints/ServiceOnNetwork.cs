@@ -1,0 +1,49 @@
+using Gantry.Manager.State;
+using Gantry.Model.Networks;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Endpoints;
+
+/// <summary>A service on a network, with its further names there.</summary>
+internal sealed record ServiceOnNetwork(Service Service, IReadOnlyList<string> Names, IReadOnlyList<ContainerPort> Ports)
+{
+    /// <summary>The members of each network, ordered by full name.</summary>
+    public static IReadOnlyDictionary<string, IReadOnlyList<ServiceOnNetwork>> AllOf(Snapshot state)
+    {
+        var services = state.Services.Where(s => !s.IsRemoved).OrderBy(s => s.FullName).ToList();
+        var linked = Linked(services);
+        return services.SelectMany(s => s.Container.Networks.DistinctBy(n => n.Network).Select(n => (Attachment: n, Service: s)))
+            .GroupBy(of => of.Attachment.Network, StringComparer.Ordinal)
+            .ToDictionary(
+                on => on.Key,
+                on => (IReadOnlyList<ServiceOnNetwork>)[.. on.Select(of => new ServiceOnNetwork(of.Service, NamesOf(of.Service, of.Attachment, linked), PortsOf(of.Service)))],
+                StringComparer.Ordinal);
+    }
+
+    // The aliases that services on a network use for others of their stack.
+    private static ILookup<(string Network, string Stack, string Service), string> Linked(List<Service> services) =>
+        (from service in services
+         from link in service.FileSpec.Links
+         where link.Alias != link.Service
+         from attachment in service.Container.Networks
+         select ((attachment.Network, service.Stack, link.Service), link.Alias))
+        .ToLookup(l => l.Item1, l => l.Alias);
+
+    private static IReadOnlyList<string> NamesOf(
+        Service service, NetworkAttachment attachment, ILookup<(string Network, string Stack, string Service), string> linked)
+    {
+        string[] own = service.FileSpec.ContainerName is { } name && name != service.Name ? [name] : [];
+        var further = own.Concat(linked[(attachment.Network, service.Stack, service.Name)]).Except(attachment.Aliases).Order(StringComparer.Ordinal).ToList();
+        return further.Count == 0 ? attachment.Aliases : [.. attachment.Aliases, .. further];
+    }
+
+    // A port may be published several times, and be in `expose` too: if it has a name anywhere, that is its name.
+    private static IReadOnlyList<ContainerPort> PortsOf(Service service) =>
+    [
+        .. from port in service.Spec.Ports.Concat(service.Container.HostPorts).Select(p => new ContainerPort(p.Target, p.Protocol, p.Name)).Concat(service.Container.Expose.Select(ContainerPort.Exposed).OfType<ContainerPort>()).Distinct()
+           group port by (port.Port, port.Protocol) into same
+           orderby same.Key
+           from port in same.Where(p => p.Name is not null).DefaultIfEmpty(same.First())
+           select port,
+    ];
+}

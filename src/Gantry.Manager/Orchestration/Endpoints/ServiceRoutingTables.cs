@@ -1,0 +1,28 @@
+using Gantry.Manager.State;
+
+namespace Gantry.Manager.Orchestration.Endpoints;
+
+/// <summary>Where names, published ports, ingress and nodes lead, for one snapshot. Pure. Whatever is unchanged since the previous one is the same object.</summary>
+internal sealed class ServiceRoutingTables
+{
+    private readonly ServiceEndpoints _endpoints;
+
+    private ServiceRoutingTables(Snapshot state, ServiceRoutingTables? before)
+    {
+        Names = NetworkServiceAddresses.Of(state, before?.Names);
+        _endpoints = ServiceEndpoints.Of(state, Names.Nodes, before?._endpoints);
+        Ports = PublishedPortRoutes.Of(state, _endpoints, before?.Ports);
+        Ingress = NodeIngressConfigs.Of(state, _endpoints, before?.Ingress);
+        Mesh = MeshNodes.Of(state, before?.Mesh);
+    }
+
+    public NetworkServiceAddresses Names { get; }
+
+    public PublishedPortRoutes Ports { get; }
+
+    public NodeIngressConfigs Ingress { get; }
+
+    public MeshNodes Mesh { get; }
+
+    public static ServiceRoutingTables Of(Snapshot state, ServiceRoutingTables? before) => new(state, before);
+}

@@ -1,0 +1,105 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Networks;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Orchestration.Endpoints;
+
+/// <summary>The addresses of one service's tasks in service, by network.</summary>
+internal sealed class ServiceTaskAddresses
+{
+    private static readonly IReadOnlyList<ReplicaAddress> None = [];
+
+    private readonly object? _tasks;
+    private readonly IReadOnlyDictionary<NodeId, PublishedNode> _heard;
+    private readonly int? _serving;
+    private readonly Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> _networks;
+
+    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, PublishedNode> heard, Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> networks)
+    {
+        _tasks = tasks;
+        _serving = serving;
+        _heard = heard;
+        _networks = networks;
+    }
+
+    /// <param name="heard">Names of the nodes whose addresses are published.</param>
+    /// <param name="before">Unchanged parts are reused from it.</param>
+    public static ServiceTaskAddresses Of(Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, PublishedNode> heard, ServiceTaskAddresses? before)
+    {
+        var (tasks, serving) = (state.MarkOf(service), state.Find(service)?.ServingRevision);
+        if (before is not null && ReferenceEquals(before._tasks, tasks) && before._serving == serving && ReferenceEquals(before._heard, heard))
+            return before;
+
+        var networks = new Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>>();
+        var servingTasks = ServingTaskSelector.Select(state, service, serving);
+        foreach (var task in servingTasks)
+        {
+            if (task.NodeId is { } node && heard.TryGetValue(node, out var published))
+                Add(networks, task, published.Name);
+        }
+
+        if (state.Find(service)?.FileSpec.Container.Hostname is not null)
+            AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], heard);
+        return new ServiceTaskAddresses(tasks, serving, heard, networks.ToDictionary(n => n.Key, n => n.Value.Unless(before?._networks.GetValueOrDefault(n.Key))));
+    }
+
+    private static void Add(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, ServiceTask task, string node)
+    {
+        foreach (var address in task.Observed.Addresses)
+        {
+            var kind = NetworkSubnetCalculator.IsIpv6(address.Address) ? AddressKind.Ipv6 : AddressKind.Ipv4;
+            Add(networks, (address.Network, kind), ReplicaOf(task, node, address));
+        }
+    }
+
+    private static void Add(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, (string Network, AddressKind Kind) key, ReplicaAddress replica)
+    {
+        if (!networks.TryGetValue(key, out var replicas))
+            networks[key] = replicas = [];
+        replicas.Add(replica);
+    }
+
+    // As with the engine on one machine, also before they are ready: members of a cluster must find each other to become so.
+    // Of several tasks with one hostname, those that serve come first, then those whose worker still reports.
+    private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, HashSet<TaskId> serving, IReadOnlyDictionary<NodeId, PublishedNode> heard)
+    {
+        var named =
+            from task in state.TasksOf(service)
+            where task is { State: TaskState.Running, NodeId: { } node } && heard.ContainsKey(node) && ServingTaskSelector.IsWanted(state, task)
+            group task by HostnameOf(state, task, heard) into same
+            where Uri.CheckHostName(same.Key) == UriHostNameType.Dns
+            from task in same.GroupBy(t => (serving.Contains(t.Id), ServingTaskSelector.IsConfirmed(state, t))).MaxBy(rank => rank.Key) ?? same.AsEnumerable()
+            from address in task.Observed.Addresses
+            where !NetworkSubnetCalculator.IsIpv6(address.Address)
+            select (address.Network, Replica: new ReplicaAddress(same.Key, address.Address));
+        foreach (var (network, replica) in named)
+            Add(networks, (network, AddressKind.Hostname), replica);
+    }
+
+    private static string HostnameOf(Snapshot state, ServiceTask task, IReadOnlyDictionary<NodeId, PublishedNode> nodes) =>
+        task.NodeId is { } node && state.FindRevision(task.ServiceId, task.Revision)?.Container.Hostname is { } template
+            ? SwarmPlaceholderExpander.Expand(template, AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, node, nodes[node].Name))
+            : "";
+
+    /// <summary>Ordered by slot, or by node for a global service.</summary>
+    public IReadOnlyList<ReplicaAddress> On(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv4)) ?? None;
+
+    /// <returns>Null if they have none.</returns>
+    public IReadOnlyList<ReplicaAddress>? Ipv6On(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv6));
+
+    /// <inheritdoc cref="ServiceNetworkEndpoints.Hostnames"/>
+    public IReadOnlyList<ReplicaAddress>? HostnamesOn(string network) => _networks.GetValueOrDefault((network, AddressKind.Hostname));
+
+    private static ReplicaAddress ReplicaOf(ServiceTask task, string node, TaskAddress address) =>
+        new(task.Slot > 0 ? $"{task.Slot}" : node, address.Address);
+
+    private enum AddressKind
+    {
+        Ipv4,
+        Ipv6,
+        Hostname,
+    }
+}

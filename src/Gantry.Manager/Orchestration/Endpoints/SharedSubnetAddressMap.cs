@@ -1,0 +1,67 @@
+using System.Net;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Networks;
+
+namespace Gantry.Manager.Orchestration.Endpoints;
+
+/// <summary>
+/// Which addresses lead to which node, on networks that have one subnet on all nodes: a node's blocks, and what its containers
+/// have outside of them, such as addresses that the file fixes. For one snapshot, pure.
+/// </summary>
+internal sealed class SharedSubnetAddressMap
+{
+    private static readonly IReadOnlyList<string> None = [];
+
+    private readonly object _networks;
+    private readonly object _services;
+    private readonly List<object?> _tasks;
+    private readonly Dictionary<(NodeId Node, bool IsIpv6), IReadOnlyList<string>> _nodes;
+
+    private SharedSubnetAddressMap(Snapshot state, SharedSubnetAddressMap? before)
+    {
+        (_networks, _services) = (state.Tables.Networks, state.Tables.Services);
+        var networks = state.Networks.Where(n => n.Spec.HasOneSubnet || n.Ipv6Blocks.Count > 0).ToDictionary(n => n.Name, StringComparer.Ordinal);
+        List<ServiceId> members = networks.Count == 0 ? [] : [.. state.Services.Where(s => s.Container.Networks.Any(n => networks.ContainsKey(n.Network))).Select(s => s.Id)];
+        _tasks = [.. members.Select(state.MarkOf)];
+        if (before is not null && ReferenceEquals(before._networks, _networks) && ReferenceEquals(before._services, _services) && before._tasks.SequenceEqual(_tasks, ReferenceEqualityComparer.Instance))
+        {
+            _nodes = before._nodes;
+            return;
+        }
+
+        var held = (from member in members
+                    from task in state.TasksOf(member)
+                    where task.HoldsResources
+                    from address in task.Observed.Addresses
+                    where networks.ContainsKey(address.Network)
+                    select (Node: task.NodeId ?? default, Address: address))
+            .ToLookup(h => (h.Address.Network, IsIpv6: NetworkSubnetCalculator.IsIpv6(h.Address.Address)), h => (h.Node, IPAddress.Parse(h.Address.Address)));
+        _nodes = networks.Values.Where(n => n.Spec.HasOneSubnet).SelectMany(n => Divide(n.Blocks, [.. held[(n.Name, false)]]))
+            .Concat(networks.Values.SelectMany(n => Divide(n.Ipv6Blocks, [.. held[(n.Name, true)]])))
+            .GroupBy(part => (part.Node, part.Range.BaseAddress.IsIpv6()), part => $"{part.Range}")
+            .ToDictionary(of => of.Key, of => ((IReadOnlyList<string>)[.. of.Order(StringComparer.Ordinal)]).Unless(before?._nodes.GetValueOrDefault(of.Key)));
+    }
+
+    /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
+    public static SharedSubnetAddressMap Of(Snapshot state, SharedSubnetAddressMap? before = null) => new(state, before);
+
+    /// <returns>CIDR; no two nodes have the same addresses. The same object as before if unchanged.</returns>
+    public IReadOnlyList<string> On(NodeId node) => _nodes.GetValueOrDefault((node, false)) ?? None;
+
+    /// <inheritdoc cref="On"/>
+    public IReadOnlyList<string> Ipv6On(NodeId node) => _nodes.GetValueOrDefault((node, true)) ?? None;
+
+    public bool IsSameAs(SharedSubnetAddressMap other) => ReferenceEquals(_nodes, other._nodes);
+
+    private static IEnumerable<(NodeId Node, IPNetwork Range)> Divide(IReadOnlyDictionary<NodeId, IReadOnlyList<string>> given, HashSet<(NodeId Node, IPAddress Address)> held)
+    {
+        var blocks = given.SelectMany(of => of.Value.Select(b => (Node: of.Key, Range: IPNetwork.Parse(b)))).ToList();
+        var outside = held.Where(h => !blocks.Exists(b => b.Node == h.Node && b.Range.Contains(h.Address))).ToLookup(h => h.Address, h => h.Node);
+
+        // An address that several nodes have, as each replica of a global service with a fixed one, leads to nobody else's.
+        var unique = outside.Where(a => a.Count() == 1 && !blocks.Exists(b => b.Range.Contains(a.Key) && held.Contains((b.Node, a.Key))));
+        return blocks.SelectMany(b => b.Range.Without(outside.Select(a => a.Key)).Select(rest => (b.Node, rest)))
+            .Concat(unique.Select(a => (a.Single(), NetworkSubnetCalculator.RangeAt(a.Key, hostBits: 0))));
+    }
+}

@@ -1,0 +1,63 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Planning;
+
+/// <summary>The state that the cluster converges to after a change, if every worker does what it is told. Pure.</summary>
+internal static class ClusterConvergenceSimulator
+{
+    /// <summary>Stops plans that never settle.</summary>
+    private const int MostRounds = 20_000;
+
+    /// <summary>
+    /// Above this number, an update is simulated in this many groups of slots at most: each round costs as much as the
+    /// service has slots, and with one round per slot the cost would grow with the square.
+    /// </summary>
+    private const int MostGroups = 25;
+
+    /// <summary>Limits groups × slots: an update of more than 1,000 slots has fewer groups, but at least two.</summary>
+    private const int MaxSlotVisits = 25_000;
+
+    /// <summary>Enough for a round that writes a new task for each slot, and whatever belongs to it.</summary>
+    private const int OperationsPerSlot = 4;
+
+    public static Snapshot After(Transaction changed, CommitSizeLimits limits, DateTimeOffset now, IdGenerator ids)
+    {
+        var state = changed.State;
+        var look = ReconcileScope.At(ChangesOf(changed));
+        var isFirst = true;
+        for (var round = 0; round < MostRounds; round++)
+        {
+            var deciding = Begin(state, limits);
+            ReconcileRound.Advance(deciding, look, now, ids, slotsAtATime: GetGroupSize);
+            var decided = deciding.State;
+            var doing = Begin(decided, limits);
+
+            // Changes that were already in progress continue too; after the first round, only tasks changed by the last
+            // one can progress.
+            var tasks = isFirst ? decided.Tasks : deciding.Writes.Select(write => write.Value).OfType<ServiceTask>();
+            WorkerSimulator.Apply(doing, tasks, now);
+            isFirst = false;
+
+            if (deciding.Writes.Count == 0 && doing.Writes.Count == 0)
+                break;
+            var next = ReconcileScope.At(ChangesOf(deciding).Concat(ChangesOf(doing)));
+            look = deciding.IsFull ? next.With(look) : next;
+            state = doing.State;
+        }
+
+        return state;
+    }
+
+    private static int GetGroupSize(int slots) => slots < MostGroups ? 1 : slots / Math.Clamp(MaxSlotVisits / slots, 2, MostGroups);
+
+    // The real cluster needs several rounds for more tasks than a commit takes, and each round looks at all of them.
+    private static Transaction Begin(Snapshot state, CommitSizeLimits limits)
+    {
+        var slots = state.Services.Select(s => s.WantedReplicas).DefaultIfEmpty().Max();
+        return new Transaction(state, new CommitSizeLimits(Math.Max(limits.Operations, OperationsPerSlot * slots), Bytes: null), static () => { });
+    }
+
+    private static IEnumerable<ObjectChange> ChangesOf(Transaction tx) => ChangeSet.Of(tx.State.Revision, tx).Changes;
+}

@@ -1,0 +1,95 @@
+using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Planning.Explaining;
+
+/// <summary>Lists the tasks that still hold up the draining of a node, and why. Pure.</summary>
+internal static class DrainBlockerFinder
+{
+    private const int SlotsNamed = 3;
+
+    /// <summary>First the tasks still on the node, then those that left it and cannot be placed; by name.</summary>
+    public static IEnumerable<DrainBlockingTask> Of(Snapshot state, NodeId node)
+    {
+        var here = state.TasksOn(node).ToList();
+        var gone = here.Where(t => t is { HasEnded: true, Slot: > 0 }).Select(t => (t.ServiceId, t.Slot)).Distinct()
+            .Select(slot => Displaced(state, node, slot.ServiceId, slot.Slot)).OfType<ServiceTask>();
+        return here.Where(t => t.HoldsResources).Concat(gone).Select(t => Find(state, node, t.Id)).OfType<DrainBlockingTask>()
+            .OrderBy(t => t.IsGone).ThenBy(t => t.Task, StringComparer.Ordinal);
+    }
+
+    /// <returns>Null when the task is unrelated to the node, or already placed elsewhere.</returns>
+    public static DrainBlockingTask? Find(Snapshot state, NodeId node, TaskId id)
+    {
+        if (state.Find(node) is not { } host || state.Find(id) is not { } task)
+            return null;
+        if (task.NodeId == node && task.HoldsResources)
+            return OnNode(state, host, task);
+        return Displaced(state, node, task.ServiceId, task.Slot)?.Id == id
+            ? new DrainBlockingTask(id, task.Name, task.State.Word(), IsGone: true, HasNoPlace: true, $"it has stopped, but its replacement cannot be placed: {Sentence(task)}")
+            : null;
+    }
+
+    /// <summary>
+    /// The task of a slot that left this node and for which no other node fits. A task that is only waiting for its
+    /// back-off does not count.
+    /// </summary>
+    private static ServiceTask? Displaced(Snapshot state, NodeId node, ServiceId service, int slot)
+    {
+        var tasks = state.TasksOf(service).Where(t => t.Slot == slot).ToList();
+        return slot > 0 && tasks.LastOrDefault(t => t.NodeId is not null) is { HasEnded: true } last && last.NodeId == node ? tasks.FirstOrDefault(t => t.WantsNode && HasNoPlace(t)) : null;
+    }
+
+    private static DrainBlockingTask OnNode(Snapshot state, Node node, ServiceTask task)
+    {
+        var name = task.Slot > 0 ? task.Name : $"{task.Stack}_{task.Service}.{node.Name}";
+        var (why, hasNoPlace) = WhyHere(state, node, task);
+        return new DrainBlockingTask(task.Id, name, task.State.Word(), IsGone: false, hasNoPlace, why);
+    }
+
+    private static (string Why, bool HasNoPlace) WhyHere(Snapshot state, Node node, ServiceTask task)
+    {
+        if (node.State is NodeState.Down or NodeState.Suspected or NodeState.Incompatible)
+            return ("its node is unreachable, so it cannot be stopped", false);
+        if (task.Desired >= DesiredTaskState.Shutdown)
+            return ("it is stopping", false);
+        if (node.Availability != NodeAvailability.Drain)
+            return ("it stays, because its node is not draining", false);
+        if (state.Find(task.ServiceId) is not { } service || task.Slot == 0)
+            return ("it is about to be stopped", false);
+
+        var successor = state.TasksOf(task.ServiceId).LastOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && t.IsLive && t.NodeId != node.Id);
+        return successor is null ? ("its replacement is about to be created", false) : HowFar(state, service, successor);
+    }
+
+    private static (string Why, bool HasNoPlace) HowFar(Snapshot state, Service service, ServiceTask successor)
+    {
+        if (successor.NodeId is not { } to)
+            return ($"its replacement cannot be placed: {Sentence(successor)}{Turn(state, service)}", HasNoPlace(successor));
+        var there = state.Find(to)?.Name ?? "another node";
+        if (StartFirstPolicy.IsReady(service, successor))
+            return ($"its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")}.{Turn(state, service)}", false);
+        return successor.State == TaskState.Running
+            ? ($"its replacement on {there} is running, but not healthy yet", false)
+            : ($"its replacement on {there} is {successor.State.Word()}: {Sentence(successor)}", false);
+    }
+
+    private static string Turn(Snapshot state, Service service)
+    {
+        var missing = DisruptionBudget.SlotsOut(state, service).ToList();
+        var most = DisruptionBudget.MostOut(service);
+        if (missing.Count < most)
+            return "";
+        var named = string.Join(", ", missing.Take(SlotsNamed).Select(slot => $"{service.FullName}.{slot}")) + (missing.Count > SlotsNamed ? ", …" : "");
+        return $" It keeps running: {missing.Count} of {service.WantedReplicas} {(missing.Count == 1 ? "is" : "are")} already unavailable ({named}), and at most {most} may be.";
+    }
+
+    private static bool HasNoPlace(ServiceTask task) => task.Observed.Message != TaskStatusMessages.NoNodeYet;
+
+    private static string Sentence(ServiceTask task) => TaskExplainer.Sentence(task.Observed.Message);
+}

@@ -1,0 +1,41 @@
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Planning.Explaining;
+
+/// <summary>Suggests the most likely fix for a task whose health check fails: the check itself, or its timing. Pure.</summary>
+internal static class HealthCheckAdvisor
+{
+    public static string For(Snapshot state, ServiceTask task)
+    {
+        var container = state.FindRevision(task.ServiceId, task.Revision)?.Container;
+        if (container is { Probes.Count: > 0 })
+            return Sentence($"x-gantry.probe of {task.Service}", TimingsOf(container.Probes[0]));
+        if (container?.HealthCheck is not { } check)
+            return $"The health check of {task.Service} is defined in its image. Correct it there, or set `healthcheck` in the compose file.";
+        var test = check.Test.Count > 0 ? $" ({string.Join(' ', check.Test)})" : "";
+        return Sentence($"healthcheck of {task.Service}{test}", TimingsOf(check));
+    }
+
+    private static string Sentence(string check, string timings) =>
+        $"Check {check} and its settings ({timings}): fix the cause, or allow more time with start_period, timeout or retries.";
+
+    private static string TimingsOf(HealthCheck check)
+    {
+        (string Name, string? Value)[] timings =
+        [
+            ("interval", Words(check.Interval)),
+            ("timeout", Words(check.Timeout)),
+            ("start_period", Words(check.StartPeriod)),
+            ("retries", check.Retries?.ToString()),
+        ];
+        var written = timings.Where(t => t.Value is not null).Select(t => $"{t.Name} {t.Value}").ToList();
+        return written.Count > 0 ? string.Join(", ", written) : "not set: the defaults of the image or the engine apply";
+    }
+
+    private static string TimingsOf(HealthProbe probe) =>
+        $"interval {Words(probe.Interval) ?? "10s"}, timeout {Words(probe.Timeout) ?? "5s"}, start_period {Words(probe.StartPeriod)}, retries {probe.Retries}";
+
+    private static string? Words(TimeSpan? span) => span is { } known ? SpecDiffBuilder.DurationText(known) : null;
+}

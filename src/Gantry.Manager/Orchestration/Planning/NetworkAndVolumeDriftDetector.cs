@@ -1,0 +1,107 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
+using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Planning;
+
+/// <summary>
+/// Finds differences between an existing network or volume and what the file asks for. Engines cannot change either, so
+/// the existing one is used as it is. Pure.
+/// </summary>
+internal static class NetworkAndVolumeDriftDetector
+{
+    /// <returns>The differences by node, for example <c>internal: false → true</c>.</returns>
+    public static IReadOnlyDictionary<NodeId, string> Of(Snapshot state, NetworkSpec wanted)
+    {
+        var found = new SortedDictionary<NodeId, string>();
+        if (wanted.External || state.FindNetwork(wanted.Name) is not { Spec.External: false } known)
+            return found;
+        foreach (var (id, range) in known.Subnets)
+        {
+            // Objects that a worker has not reported yet are assumed to match the store.
+            var made = state.Find(id) is { MadeNetworks: { } seen }
+                ? seen.FirstOrDefault(n => n.Name == wanted.Name)
+                : known.Spec with { Subnet = range };
+            if (made is null || AreSame(made, wanted))
+                continue;
+            found[id] = string.Join("; ", SpecDiffBuilder.Between(made with { Subnet = wanted.Subnet is null ? null : made.Subnet }, wanted));
+        }
+
+        return found;
+    }
+
+    /// <inheritdoc cref="Of(Snapshot, NetworkSpec)"/>
+    public static IReadOnlyDictionary<NodeId, string> Of(Snapshot state, VolumeSpec wanted)
+    {
+        var found = new SortedDictionary<NodeId, string>();
+        if (wanted.External)
+            return found;
+        var known = state.FindVolume(wanted.Name) is { Spec.External: false } ours ? ours : null;
+        foreach (var node in state.Nodes)
+        {
+            // Volumes of a removed stack keep their data, and are found again by name. No file says for which stack they were created.
+            var made = node.MadeVolumes is { } seen
+                ? seen.Where(v => v.Name == wanted.Name).Select(v => v with { Stack = null }).FirstOrDefault()
+                : known?.Nodes.Contains(node.Id) is true ? known.Spec : null;
+
+            // Gantry never sets labels on foreign volumes.
+            if (made is not null && node.ForeignVolumes.Contains(wanted.Name))
+                made = made with { Labels = wanted.Labels };
+            if (made is not null && !AreSame(made, wanted))
+                found[node.Id] = string.Join("; ", SpecDiffBuilder.Between(made, wanted));
+        }
+
+        return found;
+    }
+
+    /// <summary>Lists every network and volume of the stack that differs from its file, with a suggested fix.</summary>
+    public static IReadOnlyList<string> Warnings(Snapshot state, StackSpec stack) =>
+    [
+        .. from network in stack.Networks
+           let drift = Of(state, network)
+           where drift.Count > 0
+           select $"Network {network.Name} {Note(state, drift)}. To recreate it, remove the stack with 'gantry stack rm {stack.Name}' and deploy it again.",
+        .. from volume in stack.Volumes
+           let drift = Of(state, volume)
+           where drift.Count > 0
+           select $"Volume {volume.Name} {Note(state, drift)}, with its data. {Remedy(state, stack.Name, volume.Name, drift.Keys)}",
+    ];
+
+    /// <summary>Describes the differences, as a suffix to the object's name.</summary>
+    /// <param name="drift">Not empty.</param>
+    public static string Note(Snapshot state, IReadOnlyDictionary<NodeId, string> drift)
+    {
+        var places = drift.GroupBy(d => d.Value, d => state.Find(d.Key)?.Name ?? d.Key.ToString())
+            .Select(g => $"on {string.Join(", ", g.Order(StringComparer.Ordinal))} ({g.Key})");
+        return $"exists with options that differ from the compose file {string.Join(" and ", places)} and is used unchanged";
+    }
+
+    // Our volumes can be removed with the stack; foreign ones must be removed by their owner.
+    private static string Remedy(Snapshot state, string stack, string volume, IEnumerable<NodeId> nodes)
+    {
+        var finders = nodes.Select(state.Find).OfType<Node>().Where(n => n.ForeignVolumes.Contains(volume)).Select(n => n.Name).ToList();
+        return finders.Count == 0
+            ? $"To recreate it, save its data, remove the stack and its volumes with 'gantry stack rm --volumes {stack}', and deploy again."
+            : $"Gantry only removes volumes that it created: save its data, remove the stack with 'gantry stack rm {stack}', " +
+                $"then the volume with 'docker volume rm {volume}' on {string.Join(", ", finders)}, and deploy again.";
+    }
+
+    // Most are equal, and checking that is cheap, unlike listing the differences.
+    private static bool AreSame(NetworkSpec made, NetworkSpec wanted) =>
+        made with { Subnet = wanted.Subnet is null ? null : made.Subnet, Addresses = wanted.Addresses, Ipv6Addresses = wanted.Ipv6Addresses, Options = wanted.Options, Labels = wanted.Labels } == wanted
+        && IpamSpec.AreSame(made.Addresses, wanted.Addresses)
+        && IpamSpec.AreSame(made.Ipv6Addresses, wanted.Ipv6Addresses)
+        && AreSame(made.Options, wanted.Options)
+        && AreSame(made.Labels, wanted.Labels);
+
+    private static bool AreSame(VolumeSpec made, VolumeSpec wanted) =>
+        made with { Options = wanted.Options, Labels = wanted.Labels } == wanted
+        && AreSame(made.Options, wanted.Options)
+        && AreSame(made.Labels, wanted.Labels);
+
+    private static bool AreSame(IReadOnlyDictionary<string, string> one, IReadOnlyDictionary<string, string> other) =>
+        one.Count == other.Count && one.All(p => other.TryGetValue(p.Key, out var value) && value == p.Value);
+}

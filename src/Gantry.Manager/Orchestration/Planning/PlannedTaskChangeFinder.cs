@@ -1,0 +1,57 @@
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Planning;
+
+/// <summary>Lists the slots of a service whose task is replaced, removed, or cannot be placed. Pure.</summary>
+internal static class PlannedTaskChangeFinder
+{
+    /// <param name="oldId">
+    /// Null when there was no such service, likewise <paramref name="nextId"/>. They differ when another service took
+    /// over the name.
+    /// </param>
+    public static IReadOnlyList<PlannedTaskChange> Of(Snapshot before, ServiceId? oldId, Snapshot after, ServiceId? nextId)
+    {
+        var old = oldId is { } was ? Holders(before, was) : [];
+        var next = nextId is { } becomes ? Holders(after, becomes) : [];
+        var slots = old.Keys.Union(next.Keys).OrderBy(k => k.Slot).ThenBy(k => k.Node);
+        return [.. slots.Select(slot => Change(before, after, slot.Slot, old.GetValueOrDefault(slot), next.GetValueOrDefault(slot))).OfType<PlannedTaskChange>()];
+    }
+
+    private static PlannedTaskChange? Change(Snapshot before, Snapshot after, int slot, ServiceTask? old, ServiceTask? next)
+    {
+        var from = NameOf(before, old?.NodeId);
+        if (next is null)
+            return new PlannedTaskChange(slot, PlannedChangeType.Remove, null, from);
+        if (old?.Id == next.Id && (old.State >= TaskState.Assigned || next.State < TaskState.Assigned))
+            return null;
+
+        var blocked = next.State < TaskState.Assigned ? WhyBlocked(next) : null;
+        var node = blocked is null ? NameOf(after, next.NodeId) : null;
+        return new PlannedTaskChange(slot, old is null || old.Id == next.Id ? PlannedChangeType.Create : PlannedChangeType.Replace, node, from, blocked);
+    }
+
+    private static string WhyBlocked(ServiceTask task) =>
+        task.NotBefore is { } at ? $"waits until {at:HH:mm:ss} UTC, because the previous task failed" : task.Observed.Message;
+
+    /// <summary>The newest task of each slot that is wanted, or whose task finished successfully.</summary>
+    private static Dictionary<(int Slot, NodeId? Node), ServiceTask> Holders(Snapshot state, ServiceId id)
+    {
+        var holders = new Dictionary<(int, NodeId?), ServiceTask>();
+        foreach (var task in state.TasksOf(id).Where(t => t.IsLive || t.State == TaskState.Complete))
+        {
+            var slot = (task.Slot, task.Slot > 0 ? null : task.NodeId);
+            var isNewer = !holders.TryGetValue(slot, out var holder)
+                || task.Revision > holder.Revision
+                || (task.Revision == holder.Revision && task.IsLive && !holder.IsLive);
+            if (isNewer)
+                holders[slot] = task;
+        }
+
+        return holders;
+    }
+
+    private static string? NameOf(Snapshot state, NodeId? id) => id is { } node ? state.Find(node)?.Name ?? node.ToString() : null;
+}

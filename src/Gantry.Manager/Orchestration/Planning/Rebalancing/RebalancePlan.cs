@@ -1,0 +1,110 @@
+using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Planning.Rebalancing;
+
+/// <summary>
+/// Selects the few running tasks that would gain most from moving to another node. Pure. Never moves tasks that have
+/// data on their node or are bound to it, nor tasks of services that are not fully running or use another strategy than
+/// spread: binpack wants its tasks together, and round robin and E-PVM have no balance to restore.
+/// </summary>
+/// <param name="UnderWay">Unfinished moves of earlier plans: they count towards the budget.</param>
+internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadOnlyList<PlannedMove> Moves)
+{
+    /// <summary>Checking all nodes for a task takes a while; the remaining tasks are checked in the next plan.</summary>
+    private const int MostLookedAt = 200;
+
+    private static readonly CommitSizeLimits NoLimits = new(int.MaxValue, Bytes: null);
+
+    /// <param name="most">Maximum concurrent moves in total.</param>
+    /// <param name="perService">Maximum concurrent moves of one service.</param>
+    public static RebalancePlan For(Snapshot state, int most, int perService, DateTimeOffset now)
+    {
+        var underWay = state.Tasks.Where(t => t is { IsLive: true, Move: not null }).Select(t => UnderWayOf(state, t)).OfType<PlannedMove>().ToList();
+        var moves = new List<PlannedMove>();
+
+        // Each move is applied to a copy, so that the next one takes it into account.
+        var copy = new Transaction(state, NoLimits, static () => { });
+        foreach (var move in underWay)
+            copy.Put(move.Task with { NodeId = move.To.Id, Move = null });
+        while (underWay.Count + moves.Count < most && Best(copy.State, state, Full(underWay.Concat(moves), perService), now) is { } best)
+        {
+            moves.Add(best);
+            copy.Put(best.Task with { NodeId = best.To.Id });
+        }
+
+        return new RebalancePlan(underWay, moves);
+    }
+
+    private static HashSet<ServiceId> Full(IEnumerable<PlannedMove> moves, int perService) =>
+        [.. moves.CountBy(m => m.Task.ServiceId).Where(of => of.Value >= perService).Select(of => of.Key)];
+
+    private static PlannedMove? UnderWayOf(Snapshot state, ServiceTask task) =>
+        task is { NodeId: { } from, Move.To: { } to } && state.Find(from) is { } source && state.Find(to) is { } target
+            ? new PlannedMove(task, source, target, default, "it was already scheduled to move")
+            : null;
+
+    /// <param name="before">The state without the planned moves: a task already moved in the copy is not moved again.</param>
+    private static PlannedMove? Best(Snapshot state, Snapshot before, HashSet<ServiceId> full, DateTimeOffset now) =>
+        Candidates(state, before, full).Take(MostLookedAt)
+            .Select(task => MoveOf(state, task, now)).OfType<PlannedMove>()
+            .OrderBy(m => m.Gain).ThenBy(m => m.Task.Name, StringComparer.Ordinal).ThenBy(m => m.Task.Id)
+            .FirstOrDefault();
+
+    /// <summary>
+    /// One task per service and node, because those on one node are interchangeable: the highest slot, as when scaling
+    /// down.
+    /// </summary>
+    private static IEnumerable<ServiceTask> Candidates(Snapshot state, Snapshot before, HashSet<ServiceId> full) =>
+        from service in state.Services
+        where !full.Contains(service.Id) && MayMove(state, service)
+        orderby service.FullName
+        from onNode in state.TasksOf(service.Id).Where(t => t.IsLive && before.Find(t.Id)?.NodeId == t.NodeId).GroupBy(t => t.NodeId)
+        where onNode.Key is { } node && state.Find(node) is { IsSteady: true, Availability: NodeAvailability.Active }
+        select onNode.MaxBy(t => t.Slot);
+
+    private static bool MayMove(Snapshot state, Service service) =>
+        service is { IsRemoved: false, IsStopped: false, IsHalted: false, WantedReplicas: > 0, Spec.Mode: ServiceMode.Replicated }
+        && service.Spec.Restart.Condition != RestartCondition.None
+        && service.Spec.NodeLoss is not { Keeps: true }
+        && (service.Spec.Placement.Strategy ?? state.Settings.Scheduling) == SchedulingStrategy.Spread
+        && !KeepsData(state, service.Container)
+        && service.ImageVolumePaths.Count == 0
+        && IsWhole(state, service);
+
+    private static bool KeepsData(Snapshot state, ContainerSpec container) => container.Mounts.Any(mount => mount.Type switch
+    {
+        MountType.Tmpfs or MountType.Image => false,
+        MountType.Volume => mount.Source is null || state.FindVolume(mount.Source) is not { } known || known.Spec.IsLocal,
+        MountType.Bind => !mount.ReadOnly,
+        MountType.Unrecognized => true,
+        _ => throw new ArgumentOutOfRangeException(nameof(container), mount.Type, "No such mount."),
+    });
+
+    /// <summary>Every slot has one task in service, of the newest revision, and nothing else is in progress.</summary>
+    private static bool IsWhole(Snapshot state, Service service)
+    {
+        var live = state.TasksOf(service.Id).Where(t => !t.IsOver).ToList();
+        return live.Count == service.WantedReplicas
+            && live.TrueForAll(t => t.IsInService && t.Revision == service.Revision)
+            && !DisruptionBudget.SlotsOut(state, service).Any();
+    }
+
+    private static PlannedMove? MoveOf(Snapshot state, ServiceTask task, DateTimeOffset now)
+    {
+        if (PendingTaskScheduler.Survey(state, task, now) is not { Scores: var scores } || scores.FirstOrDefault(s => s.NodeId == task.NodeId) is not { } here)
+            return null;
+        var there = scores[0];
+        if (there.NodeId == here.NodeId || TaskMoveEvaluator.Of(here, there, $"{task.Stack}_{task.Service}") is not var (gain, why))
+            return null;
+        return state.Find(here.NodeId) is { } from && state.Find(there.NodeId) is { } to ? new PlannedMove(task, from, to, gain, why) : null;
+    }
+}
+
+/// <param name="Why">What is better on the target node, in numbers.</param>
+internal sealed record PlannedMove(ServiceTask Task, Node From, Node To, MoveGain Gain, string Why);

@@ -1,0 +1,142 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Faults;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Orchestration.Planning;
+
+/// <summary>The leader's reconcile loop: runs a round and commits the result whenever the store changes or something is due.</summary>
+/// <param name="decide">
+/// One reconcile round, pure: receives its scope and the time, and returns what to check again later even if nothing
+/// changes.
+/// </param>
+internal sealed partial class ReconcileLoop(
+    StateStore store, Func<Transaction, ReconcileScope, DateTimeOffset, ReconcileSchedule> decide, TimeProvider time, ILogger<ReconcileLoop> log)
+    : LeaderLoop(time, log)
+{
+    /// <summary>
+    /// Maximum consecutive rounds that were triggered only by the previous round. A change settles in a few, the
+    /// largest in as many as it needs transactions of some thousand writes; anything beyond this would never end.
+    /// </summary>
+    private const int MostRoundsAlone = 2_000;
+
+    private const int ChangesNamed = 5;
+
+    /// <summary>Changes are only hints: everything is reconciled at this interval, whatever changes were seen.</summary>
+    private static readonly TimeSpan FullPass = TimeSpan.FromSeconds(30);
+
+    private readonly TimeProvider _time = time;
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        var seen = store.Current.Revision;
+        var look = ReconcileScope.Everything;
+        var fullPassAt = _time.GetUtcNow() + FullPass;
+        var schedule = new ReconcileSchedule();
+        var alone = 0;
+        while (!leadership.IsCancellationRequested)
+        {
+            // A round only schedules what it checked itself: entries of earlier rounds stay valid.
+            var round = await RoundAsync(look, leadership);
+            schedule.Add(round.Schedule);
+            var until = schedule.Next < fullPassAt ? schedule.Next.Value : fullPassAt;
+            var hasRested = !round.IsFull && await WaitAsync(seen, until, leadership);
+
+            (var heard, seen, var sets) = ScopeSince(seen);
+            look = round.IsFull ? heard.With(look) : heard;
+            alone = !hasRested && IsOwn(sets, round.HasWritten) ? alone + 1 : 0;
+            if (alone >= MostRoundsAlone)
+            {
+                seen = await PutOffAsync(seen, sets, leadership);
+                (look, alone) = (ReconcileScope.Everything, 0);
+                continue;
+            }
+
+            var now = _time.GetUtcNow();
+            look = look.With(ReconcileScope.DueOf(schedule, now));
+
+            // The time is further ahead than possible: the clock was set back, and entries scheduled before that would
+            // be due too late.
+            if (now < fullPassAt && fullPassAt - now <= FullPass)
+                continue;
+            look = ReconcileScope.Everything;
+            fullPassAt = now + FullPass;
+        }
+    }
+
+    /// <summary>Whether the only changes seen are those that the round itself wrote.</summary>
+    private static bool IsOwn(IReadOnlyList<ChangeSet> heard, bool hasWritten) => heard.Count == (hasWritten ? 1 : 0);
+
+    private async Task<(ReconcileSchedule Schedule, bool HasWritten, bool IsFull)> RoundAsync(ReconcileScope look, CancellationToken ct)
+    {
+        return await store.UpdateAsync(
+            tx =>
+            {
+                var schedule = decide(tx, look, _time.GetUtcNow());
+                Failpoint.Pass("manager.after-decide");
+                return (schedule, tx.Writes.Count > 0, tx.IsFull);
+            },
+            ct);
+    }
+
+    // A server whose reconcile loop never settles responds to nobody: report what it was working on, and pause until
+    // something else changes.
+    private async Task<ClusterRevision> PutOffAsync(ClusterRevision seen, IReadOnlyList<ChangeSet> last, CancellationToken ct)
+    {
+        var changes = last.SelectMany(s => s.Changes).ToList();
+        var named = string.Join(", ", changes.Take(ChangesNamed).Select(c => $"{c.Key}"));
+        var what = changes.Count == 0 ? "changed nothing and requested another round immediately" : $"changed {changes.Count} objects ({named})";
+        LogUnsettled(MostRoundsAlone, what, FullPass.TotalSeconds);
+        await store.UpdateAsync(
+            tx => tx.AddEvent(new ClusterEvent(
+                _time.GetUtcNow(),
+                EventType.ClusterUnsettled,
+                $"Reconciling did not converge in {MostRoundsAlone} rounds and was paused; the last round {what}. This is a bug in Gantry: please report it with the server's log.")),
+            ct);
+
+        // The event is a change too. Any other changes at the same time count as something else.
+        (_, seen, var sets) = ScopeSince(seen);
+        if (sets.Count == 1)
+            await WaitAsync(seen, _time.GetUtcNow() + FullPass, ct);
+        return seen;
+    }
+
+    /// <returns>False when there was already something to do.</returns>
+    private async Task<bool> WaitAsync(ClusterRevision seen, DateTimeOffset until, CancellationToken ct)
+    {
+        var delay = until - _time.GetUtcNow();
+        if (delay <= TimeSpan.Zero || store.Current.Revision != seen)
+            return false;
+        using var due = new CancellationTokenSource(delay, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
+        try
+        {
+            await store.ChangedAsync(seen, either.Token);
+        }
+        catch (OperationCanceledException) when (due.IsCancellationRequested && !ct.IsCancellationRequested)
+        {
+            // Something is due.
+        }
+
+        return true;
+    }
+
+    private (ReconcileScope Scope, ClusterRevision Seen, IReadOnlyList<ChangeSet> Sets) ScopeSince(ClusterRevision after)
+    {
+        try
+        {
+            var sets = store.ChangesAfter(after);
+            return (ReconcileScope.At(sets.SelectMany(s => s.Changes)), sets.Count == 0 ? after : sets[^1].Revision, sets);
+        }
+        catch (RevisionCompactedException)
+        {
+            // Too many changes to process individually.
+            return (ReconcileScope.Everything, store.Current.Revision, []);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Error, "Reconciling did not converge in {Rounds} rounds and is paused until something else changes, or for {Seconds} s; the last round {What}. This is a bug in Gantry: please report it")]
+    private partial void LogUnsettled(int rounds, string what, double seconds);
+}

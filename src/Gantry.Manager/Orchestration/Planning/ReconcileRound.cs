@@ -1,0 +1,126 @@
+using Gantry.Manager.Orchestration.Allocate;
+using Gantry.Manager.Orchestration.Planning.Rebalancing;
+using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
+using Gantry.Manager.Orchestration.Reconcile.Services;
+using Gantry.Manager.Orchestration.Reconcile.Stacks;
+using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Planning;
+
+/// <summary>
+/// One reconcile round: stacks, services, placement, addresses and deployments in one transaction. The leader commits
+/// the result; a plan runs the same function on a copy that is never committed, which is what makes plans accurate.
+/// </summary>
+internal static class ReconcileRound
+{
+    /// <param name="watchedSince">See <see cref="ReconcileContext.WatchedSince"/>; not used in a plan, where no time passes.</param>
+    /// <param name="placer">Reused by a leader from round to round.</param>
+    /// <param name="slotsAtATime">See <see cref="ReconcileContext.SlotsAtATime"/>.</param>
+    /// <returns>
+    /// What must be checked again even if nothing changes. If the transaction became full, this covers only the part
+    /// that was reached, and the same scope must be run again.
+    /// </returns>
+    public static ReconcileSchedule Advance(
+        Transaction tx, ReconcileScope look, DateTimeOffset now, IdGenerator ids, DateTimeOffset watchedSince = default, TaskPlacerCache? placer = null, Func<int, int>? slotsAtATime = null)
+    {
+        var context = new ReconcileContext(tx, now, ids, service => PendingTaskScheduler.NodesFor(tx.State, service))
+        {
+            WatchedSince = watchedSince,
+            SlotsAtATime = slotsAtATime ?? (_ => 1),
+            IsPlan = slotsAtATime is not null,
+            MissingNodeOf = service => PendingTaskScheduler.CaRotationPendingNode(tx.State, service),
+            MisplacedOf = service => MisplacedTaskFinder.Of(tx.State, service, now),
+        };
+        if (look.IsEverything)
+        {
+            NodeRangeReconciler.Apply(context);
+            PortAndSubnetAllocator.ForgetRemovedNodes(tx);
+            StackReconciler.ForgetUnusedNetworks(tx);
+        }
+
+        var services = ServicesOf(tx.State, look);
+        foreach (var stack in look.StacksIn(tx.State).TakeWhile(_ => !tx.IsFull))
+            services.UnionWith(StackReconciler.Apply(context, stack));
+        DependentServiceRestarter.Apply(context, services);
+        PortAndSubnetAllocator.ChoosePorts(tx, services);
+        ServiceVirtualAddressAllocator.Assign(tx, services);
+        ReconcileServices(context, services);
+        FollowReleases(context, look, services);
+
+        // Before placement, so that existing data attracts its tasks; and after it, to record where new data is.
+        VolumeReconciler.Apply(context, services, look.IsEverything);
+        var waiting = tx.State.WaitingServices.Where(s => look.HasPlaceChanged || services.Contains(s.Id) || HasLeaderIn(tx.State, s, services));
+        if (!tx.IsFull)
+            PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule, placer);
+        VolumeReconciler.Apply(context, services.Union(waiting.Select(s => s.Id)), look.IsEverything);
+        PortAndSubnetAllocator.Apply(tx, services);
+        foreach (var stack in look.StacksIn(tx.State).TakeWhile(_ => !tx.IsFull))
+        {
+            DeploymentProgressRecorder.Apply(context, stack);
+            ReleaseReconciler.EndIfProven(tx, stack);
+        }
+
+        if (look.IsEverything && !tx.IsFull)
+            Rebalancer.PutWhenCalm(tx, now);
+        return context.Schedule;
+    }
+
+    // Jobs first: the services that wait for one must learn of its failure before their deployment does.
+    private static void ReconcileServices(ReconcileContext context, SortedSet<ServiceId> services)
+    {
+        var state = context.Tx.State;
+        var ordered = services.OrderByDescending(id => state.Find(id) is { FileSpec.Mode.IsJob: true });
+        foreach (var id in ordered.TakeWhile(_ => !context.Tx.IsFull))
+            ServiceReconciler.Apply(context, id);
+    }
+
+    // After the services and before the deployments: a deployment must not end between the rollback of one service and
+    // that of its stack.
+    private static void FollowReleases(ReconcileContext context, ReconcileScope scope, SortedSet<ServiceId> reconciled)
+    {
+        var state = context.Tx.State;
+        if (reconciled.Any(id => state.Find(id) is null))
+            StackReconciler.ForgetUnusedNetworks(context.Tx);
+        foreach (var stack in scope.StacksIn(state).TakeWhile(_ => !context.Tx.IsFull))
+            ReleaseReconciler.Apply(context, stack);
+    }
+
+    /// <summary>Whether the release holds the service for the other, or judges its failures by the state of the others.</summary>
+    private static bool IsTiedByRelease(Snapshot state, Service service, Service other) =>
+        ReleaseHold.IsHeldBy(state, service, other)
+        || (service.Rollout is not null && state.TasksOf(service.Id).Any(t => t.CreatedAt >= service.UpdatedAt && (t.HasFailed || t.HasCompleted)));
+
+    // A node may now fit, because a service that this one depends on for its placement has moved there.
+    private static bool HasLeaderIn(Snapshot state, Service service, SortedSet<ServiceId> moved) =>
+        service.Spec.Placement.Affinities.Any(a => state.FindService(service.Stack, a.Service) is { } leader && moved.Contains(leader.Id));
+
+    private static SortedSet<ServiceId> ServicesOf(Snapshot state, ReconcileScope look)
+    {
+        if (look.IsEverything)
+            return [.. state.Services.Select(s => s.Id)];
+
+        var ids = new SortedSet<ServiceId>(look.Services.Where(id => state.Find(id) is not null));
+        if (look.HasPlaceChanged)
+            ids.UnionWith(state.Services.Where(s => s.Spec.Mode.IsGlobal).Select(s => s.Id));
+
+        // Services that wait for a changed one, or for what its tasks hold, may start now; services that restart with it count as changed themselves.
+        var movers = new Queue<Service>(ids.Select(state.Find).OfType<Service>());
+        while (movers.TryDequeue(out var moved))
+        {
+            foreach (var dependent in state.ServicesOf(moved.Stack))
+            {
+                if (dependent.Spec.DependsOn.FirstOrDefault(d => d.Service == moved.Name) is { } dependency && ids.Add(dependent.Id) && dependency.Restart)
+                    movers.Enqueue(dependent);
+                else if (!ids.Contains(dependent.Id) && (ExclusiveResourceHandover.IsNeededBy(state, dependent) || IsTiedByRelease(state, dependent, moved)))
+                    ids.Add(dependent.Id);
+            }
+        }
+
+        return ids;
+    }
+}

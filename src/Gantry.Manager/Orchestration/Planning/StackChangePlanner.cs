@@ -1,0 +1,24 @@
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Orchestration.Planning;
+
+/// <summary>
+/// Determines the effects of a change by applying it to a copy that is never committed, with the same functions that
+/// carry it out and simulated workers that do at once what they are told.
+/// </summary>
+internal static class StackChangePlanner
+{
+    /// <param name="limits">Those of the store: rounds end where the real ones would, but for services that need many of them.</param>
+    /// <param name="change">Makes the change and returns the name of the stack to show; null when it refuses.</param>
+    public static StackChangePlan? Of(
+        Snapshot before, CommitSizeLimits limits, Func<Transaction, string?> change, DateTimeOffset now, IdGenerator ids)
+    {
+        var tx = new Transaction(before, limits, static () => { });
+        if (change(tx) is not { } stack)
+            return null;
+        var removesVolumes = tx.State.FindStack(stack) is { IsRemoved: true, RemovesVolumes: true };
+        return StackStateDiffBuilder.Of(stack, before, ClusterConvergenceSimulator.After(tx, limits, now, ids), removesVolumes);
+    }
+}

@@ -1,0 +1,215 @@
+using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Planning;
+
+/// <summary>Lists the differences of a stack between two states of the cluster. Pure.</summary>
+internal static class StackStateDiffBuilder
+{
+    /// <param name="removesVolumes">The change removes the stack together with its volumes.</param>
+    public static StackChangePlan Of(string stack, Snapshot before, Snapshot after, bool removesVolumes)
+    {
+        var names = before.ServicesOf(stack).Concat(after.ServicesOf(stack)).Select(s => s.Name).Distinct().Order(StringComparer.Ordinal);
+        return Nothing(stack, before) with
+        {
+            Services = [.. names.Select(n => ServiceOf(before, after, before.FindService(stack, n), after.FindService(stack, n))).OfType<PlannedServiceChange>().Select(c => c with { MissingImage = MissingImageOf(after, stack, c) })],
+            Networks = Networks(stack, before, after),
+            Volumes = Volumes(stack, before, after, removesVolumes),
+        };
+    }
+
+    /// <summary>A plan without changes.</summary>
+    public static StackChangePlan Nothing(string stack, Snapshot before) => new(stack, before.FindStack(stack)?.Revision ?? 0, [], [], [])
+    {
+        FromTag = before.FindStack(stack) is { } known ? StackETag.Of(known) : null,
+    };
+
+    private static ImageMissingOnNodes? MissingImageOf(Snapshot after, string stack, PlannedServiceChange change)
+    {
+        if (after.FindService(stack, change.Service) is not { } service)
+            return null;
+        var image = ImageLocality.ImageOf(after, service);
+        if (after.Images.Select(i => i.Find(image)).OfType<NodeImage>().FirstOrDefault() is not { } known)
+            return null;
+        var lacking = change.Tasks.Select(t => t.Node).OfType<string>().Distinct()
+            .Where(n => after.FindNode(n) is { } node && after.ImagesOn(node.Id) is { } images && images.Find(image) is null)
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        return lacking.Count > 0 ? new ImageMissingOnNodes(service.Container.Image, known.Bytes, lacking) : null;
+    }
+
+    private static PlannedServiceChange? ServiceOf(Snapshot before, Snapshot after, Service? old, Service? next)
+    {
+        if ((next ?? old) is not { } either)
+            return null;
+        var tasks = PlannedTaskChangeFinder.Of(before, old?.Id, after, next?.Id);
+        var was = old is { IsRemoved: false } ? old : null;
+        var becomes = next is { IsRemoved: false } ? next : null;
+        return (was, becomes) switch
+        {
+            (null, null) => new PlannedServiceChange(either.Name, tasks.Count > 0 ? PlannedChangeType.Remove : PlannedChangeType.None, [], tasks),
+            (null, _) => new PlannedServiceChange(either.Name, PlannedChangeType.Create, [], tasks),
+            (_, null) => new PlannedServiceChange(either.Name, PlannedChangeType.Remove, [.. Handovers(before, was!, after)], tasks),
+            var (one, other) => Changed(one, other, [.. Reasons(one, other), .. Handovers(before, one, after), .. Interruption(one, other)], tasks),
+        };
+    }
+
+    // Otherwise the old task stops only once the new one is prepared, and slot by slot.
+    private static IEnumerable<string> Handovers(Snapshot before, Service old, Snapshot after) =>
+        ExclusiveResourceHandover.Handovers(before, old, after).Select(move => $"old tasks stop first: {move}");
+
+    private static IEnumerable<string> Interruption(Service old, Service next) =>
+        old.Revision != next.Revision && !next.Spec.Mode.IsJob && old is { IsStopped: false, WantedReplicas: > 0 } && StartFirstPolicy.StopsFirstBecause(next) is { } reason ? [$"its old task stops before the new one starts: {reason}"] : [];
+
+    private static PlannedServiceChange Changed(Service old, Service next, List<string> reasons, IReadOnlyList<PlannedTaskChange> tasks)
+    {
+        if (old.Revision != next.Revision)
+            return new PlannedServiceChange(next.Name, PlannedChangeType.Replace, reasons, tasks);
+        var kind = reasons.Count > 0 || tasks.Count > 0 ? PlannedChangeType.Update : PlannedChangeType.None;
+        return new PlannedServiceChange(next.Name, kind, reasons, tasks);
+    }
+
+    private static IEnumerable<string> Reasons(Service old, Service next)
+    {
+        foreach (var reason in SpecDiffBuilder.Between(old, next))
+            yield return reason;
+        if (old.Generation != next.Generation)
+            yield return "restart requested";
+        if (old.IsStopped != next.IsStopped)
+            yield return next.IsStopped ? "stopped" : "started";
+        if (old.IsHalted && !next.IsHalted)
+            yield return $"the stopped update is retried ({old.HaltReason})";
+    }
+
+    private static List<PlannedResourceChange> Networks(string stack, Snapshot before, Snapshot after)
+    {
+        var old = SpecsOf(before, stack)?.Networks ?? [];
+        var next = SpecsOf(after, stack)?.Networks ?? [];
+        var changes = Resources(old, next, n => n.Name, n => n.External, SameNetwork, gone => UsersOf(after, gone) is { Count: > 0 } users
+            ? (PlannedChangeType.None, $"kept as long as {string.Join(", ", users)} {(users.Count == 1 ? "uses" : "use")} it")
+            : (PlannedChangeType.Remove, null));
+        var drifted = next.Select(n => (n.Name, Drift: NetworkAndVolumeDriftDetector.Of(before, n))).Where(n => n.Drift.Count > 0).ToDictionary();
+        return [.. changes.Select(c => AsMade(c, before, drifted))];
+    }
+
+    private static List<string> UsersOf(Snapshot state, string network) =>
+        [.. state.Services.Where(s => !s.IsRemoved && s.Container.Networks.Any(n => n.Network == network)).Select(s => s.FullName).Order(StringComparer.Ordinal)];
+
+    private static List<PlannedResourceChange> Volumes(string stack, Snapshot before, Snapshot after, bool removesVolumes)
+    {
+        var old = SpecsOf(before, stack)?.Volumes ?? [];
+        var next = SpecsOf(after, stack)?.Volumes ?? [];
+
+        // A volume that no file names any more keeps its data: it is only deleted when the stack is removed with its volumes.
+        var changes = Resources(old, next, v => v.Name, v => v.External, SameVolume, _ => removesVolumes
+            ? (PlannedChangeType.Remove, "its data is deleted")
+            : (PlannedChangeType.None, "kept with its data"));
+        var drifted = next.Select(v => (v.Name, Drift: NetworkAndVolumeDriftDetector.Of(before, v))).Where(v => v.Drift.Count > 0).ToDictionary();
+        return [.. changes.SelectMany(c => ExpandSlots(c, before, after)).Select(c => DescribeData(c, before, after) ?? AsFound(AsMade(c, before, drifted), before, after))];
+    }
+
+    private static IEnumerable<PlannedResourceChange> ExpandSlots(PlannedResourceChange change, Snapshot before, Snapshot after) =>
+        !VolumeNameTemplate.IsTemplate(change.Name) ? [change] :
+            from name in before.Volumes.Concat(after.Volumes).Select(v => v.Name).Distinct()
+            where name != change.Name && VolumeNameTemplate.Matches(change.Name, name)
+            orderby name.Length, name
+            select change with { Name = name, Kind = before.FindVolume(name) is null ? PlannedChangeType.Create : change.Kind };
+
+    /// <returns>Null unless the volume gets data that exists already, or its data is in doubt.</returns>
+    private static PlannedResourceChange? DescribeData(PlannedResourceChange change, Snapshot before, Snapshot after)
+    {
+        if (after.FindVolume(change.Name) is not { } volume)
+            return null;
+        if (VolumeProblem.Find(after, volume) is { } problem)
+            return new PlannedResourceChange(change.Name, PlannedChangeType.None, problem.Reason) { Candidates = problem.Candidates };
+        if (FindGlobalNodes(after, change.Name) is not null)
+            return null;
+        var known = before.FindVolume(change.Name) is { } old && (old.Stack is not null || old.Spec.External) ? old.Homes : [];
+        var found = volume.Homes.Where(home => home.State != VolumeHomeState.New && known.All(k => k.Node != home.Node)).Select(home => after.Find(home.Node)).OfType<Node>().ToList();
+        return found.Count == 0 ? null : new PlannedResourceChange(change.Name, PlannedChangeType.None, DescribeExisting(volume, found, before));
+    }
+
+    private static string DescribeExisting(Volume volume, List<Node> found, Snapshot before)
+    {
+        var foreign = found.Exists(node => node.ForeignVolumes.Contains(volume.Name)) ? ", which was not created by Gantry and is never removed" : "";
+        var drift = NetworkAndVolumeDriftDetector.Of(before, volume.Spec) is { Count: > 0 } differences ? $"; it {NetworkAndVolumeDriftDetector.Note(before, differences)}" : "";
+        return $"uses the existing volume on {string.Join(", ", found.Select(n => n.Name).Order(StringComparer.Ordinal))}{foreign}{drift}";
+    }
+
+    private static PlannedResourceChange AsMade(PlannedResourceChange change, Snapshot before, Dictionary<string, IReadOnlyDictionary<NodeId, string>> drifted) =>
+        drifted.GetValueOrDefault(change.Name) is { } drift
+            ? new PlannedResourceChange(change.Name, PlannedChangeType.None, NetworkAndVolumeDriftDetector.Note(before, drift))
+            : change;
+
+    /// <summary>
+    /// Adjusts the change for volumes that exist already and were not created by the cluster: Gantry neither creates
+    /// nor removes them.
+    /// </summary>
+    private static PlannedResourceChange AsFound(PlannedResourceChange change, Snapshot before, Snapshot after)
+    {
+        // Volumes of a removed stack are deleted from the store with it.
+        var homes = FindGlobalNodes(after, change.Name) ?? (after.FindVolume(change.Name) ?? before.FindVolume(change.Name))?.Nodes ?? [];
+        var finders = homes.Select(after.Find).OfType<Node>().Where(n => n.ForeignVolumes.Contains(change.Name)).Select(n => n.Name).ToList();
+        if (finders.Count == 0)
+            return change;
+        var found = $"exists on {string.Join(", ", finders.Order(StringComparer.Ordinal))} and was not created by Gantry";
+        var isElsewhere = finders.Count < homes.Count;
+        return change switch
+        {
+            { Kind: PlannedChangeType.Remove } => new PlannedResourceChange(change.Name, isElsewhere ? change.Kind : PlannedChangeType.None, $"{found}: kept with its data"),
+            { Note: null } => new PlannedResourceChange(change.Name, isElsewhere ? change.Kind : PlannedChangeType.None, $"{found}: used as it is, never removed"),
+            _ => change,
+        };
+    }
+
+    /// <summary>Copies attract no task of a global service: it uses those on the nodes where it runs.</summary>
+    /// <returns>Null unless only global services mount the volume.</returns>
+    private static IReadOnlyList<NodeId>? FindGlobalNodes(Snapshot state, string volume) =>
+        state.FindUses(volume) is [_, ..] uses && uses.TrueForAll(use => use.IsGlobal)
+            ? [.. uses.SelectMany(use => state.GetSlots(use.Service)).Select(slot => slot.Node).OfType<NodeId>().Distinct()]
+            : null;
+
+    private static StackRevision? SpecsOf(Snapshot state, string stack) =>
+        state.FindStack(stack) is { } found ? state.FindStackRevision(stack, found.AppliedRevision) : null;
+
+    private static bool SameNetwork(NetworkSpec one, NetworkSpec other) => Model.Wire.JsonWithoutDefaults.Write(one) == Model.Wire.JsonWithoutDefaults.Write(other);
+
+    private static bool SameVolume(VolumeSpec one, VolumeSpec other) => Model.Wire.JsonWithoutDefaults.Write(one) == Model.Wire.JsonWithoutDefaults.Write(other);
+
+    private static IEnumerable<PlannedResourceChange> Resources<T>(
+        IReadOnlyList<T> old,
+        IReadOnlyList<T> next,
+        Func<T, string> nameOf,
+        Func<T, bool> isExternal,
+        Func<T, T, bool> isSame,
+        Func<string, (PlannedChangeType Kind, string? Note)> whenGone)
+    {
+        var before = old.ToDictionary(nameOf);
+        foreach (var resource in next.OrderBy(nameOf, StringComparer.Ordinal))
+        {
+            var name = nameOf(resource);
+            before.Remove(name, out var known);
+            if (isExternal(resource))
+                yield return new PlannedResourceChange(name, PlannedChangeType.None, "external: must exist, used as it is");
+            else if (known is null)
+                yield return new PlannedResourceChange(name, PlannedChangeType.Create);
+            else
+                yield return new PlannedResourceChange(name, isSame(known, resource) ? PlannedChangeType.None : PlannedChangeType.Update);
+        }
+
+        foreach (var (name, gone) in before.OrderBy(p => p.Key, StringComparer.Ordinal))
+        {
+            var (kind, note) = isExternal(gone) ? (PlannedChangeType.None, "external: kept") : whenGone(name);
+            yield return new PlannedResourceChange(name, kind, note);
+        }
+    }
+}

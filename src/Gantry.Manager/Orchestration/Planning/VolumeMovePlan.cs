@@ -1,0 +1,94 @@
+using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.Orchestration.Schedule.Filters;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Planning;
+
+/// <summary>What has to leave a node together with a volume, and which nodes can take it. Pure.</summary>
+internal sealed class VolumeMovePlan
+{
+    private readonly Snapshot _state;
+    private readonly Node _source;
+    private readonly Lazy<List<(string Service, PlacementRejection Rejection)>> _rejections;
+
+    /// <param name="source">A home of the volume.</param>
+    public VolumeMovePlan(Snapshot state, Volume volume, Node source, DateTimeOffset now)
+    {
+        (_state, _source, Volumes) = (state, source, [volume]);
+        _rejections = new(() => FindRejections(now));
+
+        // A task needs all its volumes on its node, and so do its sidecars.
+        var slots = state.Services.SelectMany(s => state.GetUses(s)).Where(use => use.FindHome(use.IsGlobal ? source.Id : null)?.Node == source.Id)
+            .GroupBy(use => (use.Service.Stack, use.Service.Spec.Container.SidecarOf ?? use.Service.Name, use.Slot)).ToList();
+        while (slots.Find(slot => slot.Any(use => Volumes.Contains(use.Volume))) is { } joined)
+        {
+            slots.Remove(joined);
+            Uses.AddRange(joined);
+            Volumes = [.. Volumes.Union(joined.Select(use => use.Volume)).OrderBy(v => v.Name, StringComparer.Ordinal)];
+        }
+    }
+
+    /// <summary>The volume, and all others that a task mounts together with it. By name.</summary>
+    public List<Volume> Volumes { get; }
+
+    /// <summary>The slots that mount them on the source.</summary>
+    public List<VolumeUse> Uses { get; } = [];
+
+    /// <returns>Why the volumes cannot move to any node, in one or two sentences; null if they can.</returns>
+    public string? FindProblem()
+    {
+        if (_source.State != NodeState.Ready)
+            return $"Node {_source.Name}, which has the data, is not ready. Check it with 'gantry node ls'.";
+        if (Uses.Find(use => use.IsGlobal) is { } global)
+            return $"The global service {global.Service.FullName} has its own volume {global.Volume.Name} on each node, so that volume cannot move.";
+        return Volumes.Select(FindProblem).FirstOrDefault(problem => problem is not null);
+    }
+
+    /// <returns>Why this node cannot take them, in one or two sentences; null if it can.</returns>
+    public string? FindProblem(Node target)
+    {
+        if (Volumes.Find(v => v.FindHome(target.Id) is not null) is { } present)
+            return $"Node {target.Name} has current data of its own in volume {present.Name}.";
+        if (!target.TakesTasks)
+            return $"Node {target.Name} does not accept tasks. Check it with 'gantry node ls'.";
+        if (Volumes.Find(v => target.ForeignVolumes.Contains(v.Name) && target.FindMarker(v.Name) is not { Generation: > 0 }) is { } foreign)
+            return $"Node {target.Name} has a volume {foreign.Name} that Gantry did not create. If its data is not needed, remove it with 'gantry volume rm {foreign.Name} --node {target.Name}'.";
+        return _rejections.Value.Where(r => r.Rejection.NodeId == target.Id)
+            .Select(r => $"Service {r.Service} could not run on node {target.Name}: {r.Rejection.Reason.TrimEnd('.')}.")
+            .FirstOrDefault();
+    }
+
+    /// <returns>Of the nodes that can take them, the one with the most free disk space; null if there is none.</returns>
+    public Node? FindBestTarget() => _state.Nodes.Where(node => FindProblem(node) is null)
+        .OrderByDescending(node => node.Facts.DiskBytes - node.Usage.DiskUsedBytes)
+        .ThenBy(node => node.Name, StringComparer.Ordinal)
+        .FirstOrDefault();
+
+    private string? FindProblem(Volume volume)
+    {
+        if (volume.Move is { IsActive: true } move)
+            return $"Volume {volume.Name} is already moving to {_state.GetNodeName(move.To)}. Wait for that, or cancel it with 'gantry volume move {volume.Name} --cancel'.";
+        if (volume.Spec.Options.Count > 0)
+            return $"Volume {volume.Name} has driver options, so its data is outside of Docker's own folder. Copy it with 'gantry volume backup' and 'gantry volume restore --use'.";
+        var problem = volume.Homes.Count > 1 ? VolumeProblem.FindLoss(_state, volume, volume.FindHome(_source.Id)!) : VolumeProblem.Find(_state, volume);
+        return problem is null ? null : $"{problem.Reason} {problem.Fix}";
+    }
+
+    // Affinities between the services still hold if they move together.
+    private List<(string, PlacementRejection)> FindRejections(DateTimeOffset now)
+    {
+        var services = Uses.Where(use => use.Service.OneOffOf is null).DistinctBy(use => use.Service.Id).ToList();
+        return
+        [
+            .. from use in services
+               let task = new ServiceTask(default, use.Service.Id, use.Service.Stack, use.Service.Name, use.Slot, use.Service.Revision, _source.Id, DesiredTaskState.Running, new(TaskState.Pending, now), now)
+               from rejection in PendingTaskScheduler.Survey(_state, task, now)?.Refusals ?? []
+               where rejection.Filter != NodeFilterKind.Volume && (rejection.Filter != NodeFilterKind.Affinity || services.Count == 1)
+               select (use.Service.FullName, rejection),
+        ];
+    }
+}

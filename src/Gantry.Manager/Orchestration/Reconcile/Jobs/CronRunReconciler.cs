@@ -1,0 +1,74 @@
+using Gantry.Manager.State;
+using Gantry.Model.Jobs;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
+
+/// <summary>
+/// Creates the run of a schedule when it is due. Each run stores the time in the schedule that it belongs to, and later
+/// times alone are due: whatever happens to the server, a time has one run at most.
+/// </summary>
+internal static class CronRunReconciler
+{
+    /// <summary>A run that starts later than this was missed. A restart of the server takes less.</summary>
+    private static readonly TimeSpan Punctual = TimeSpan.FromMinutes(1);
+
+    /// <summary>If a stored time is further ahead than this, the clock was badly wrong and the schedule starts anew.</summary>
+    private static readonly TimeSpan MostAhead = TimeSpan.FromHours(1);
+
+    /// <summary>Runs that never finish, for example because no node has room, must not fill the store.</summary>
+    private const int MostUnfinished = 100;
+
+    public static void Apply(ReconcileContext context, Service service, CronPolicy cron)
+    {
+        // In a plan no time passes. Another machine may know other time zones than the one that accepted the file.
+        if (context.IsPlan || CronSchedule.Of(cron) is not { } schedule)
+            return;
+        if (service.IsCronSuspended)
+        {
+            Restart(context, service, null);
+            return;
+        }
+
+        var delay = JobRunQueries.DelayOf(service, cron);
+        var until = context.Now - delay;
+        var handled = HandledUntil(context, service, cron);
+        if (handled is null || handled > context.Now + MostAhead)
+            Restart(context, service, new ObservedCronSchedule(cron.Schedule, cron.TimeZone, context.Now, context.Tx.State.RunsOf(service.Id).LastOrDefault()?.Number ?? 0));
+        else if (schedule.Last(handled.Value, until) is { } due)
+            CreateFor(context, service, cron, due, isLate: until - due > Punctual);
+
+        // Never earlier than the time from which the schedule counts.
+        if (schedule.Next(handled > until ? handled.Value : handled is null ? context.Now : until) is { } next)
+            context.Schedule.Schedule(service.Id, next + delay);
+    }
+
+    /// <returns>The last time that needs no run any more; null when the schedule is new.</returns>
+    private static DateTimeOffset? HandledUntil(ReconcileContext context, Service service, CronPolicy cron)
+    {
+        if (service.CronStart is not { } start || start.Schedule != cron.Schedule || start.TimeZone != cron.TimeZone)
+            return null;
+        var newest = context.Tx.State.RunsOf(service.Id).LastOrDefault(r => r.ScheduledFor is not null && r.Number > start.AfterRun)?.ScheduledFor;
+        return newest > start.At ? newest : start.At;
+    }
+
+    private static void Restart(ReconcileContext context, Service service, ObservedCronSchedule? start)
+    {
+        if (service.CronStart != start)
+            context.Tx.Put(service with { CronStart = start });
+    }
+
+    private static void CreateFor(ReconcileContext context, Service service, CronPolicy cron, DateTimeOffset due, bool isLate)
+    {
+        var earlier = context.Tx.State.RunsOf(service.Id).Where(r => !r.HasFinished).ToList();
+        var run = JobReconciler.Create(context, service, JobTrigger.Cron, due);
+        if (isLate && cron.Missed == CronMissedRunPolicy.Skip)
+            JobReconciler.Finish(context, run, JobRunState.Skipped, "No server was running at the scheduled time, or the clock was changed.");
+        else if (cron.Overlap == CronOverlapPolicy.Forbid && earlier.Count > 0)
+            JobReconciler.Finish(context, run, JobRunState.Skipped, $"Run {earlier[0].Number} had not finished.");
+        else if (earlier.Count >= MostUnfinished)
+            JobReconciler.Finish(context, run, JobRunState.Skipped, $"{earlier.Count} earlier runs have not finished.");
+        else if (cron.Overlap == CronOverlapPolicy.Replace)
+            earlier.ForEach(old => JobReconciler.Finish(context, old, JobRunState.Cancelled, $"Replaced by run {run.Number}."));
+    }
+}

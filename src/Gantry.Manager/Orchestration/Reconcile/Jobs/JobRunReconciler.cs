@@ -1,0 +1,108 @@
+using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Model.Jobs;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
+
+/// <summary>
+/// Carries out one run of a job: starts as many tasks at a time as allowed, replaces those that fail, and ends the run when
+/// every slot has completed, or one has failed too often. Idempotent.
+/// </summary>
+internal static class JobRunReconciler
+{
+    /// <param name="waitsFor">What the service needs before it may start, for people; null when it may.</param>
+    public static void Apply(ReconcileContext context, Service service, JobRun run, string? waitsFor)
+    {
+        if (run.StartedAt is null && Predecessor(context, service, run) is { } predecessor)
+        {
+            Put(context, run, run with { Reason = predecessor });
+            return;
+        }
+
+        var slots = JobSlot.Of(context, service, run);
+        var next = Counted(context, service, run, slots, waitsFor);
+        if (slots.Select(s => s.FinalFailure(service.Spec.Restart)).FirstOrDefault(t => t is not null) is { } final)
+            JobReconciler.Finish(context, next, JobRunState.Failed, ReasonOf(context, final));
+        else if (slots.Count > 0 && next.Succeeded == next.Wanted)
+            JobReconciler.Finish(context, next, JobRunState.Succeeded, reason: null);
+        else if (DeadlineOf(context, service, next) is { } deadline)
+            JobReconciler.Finish(context, next, JobRunState.Failed, $"It did not finish within its deadline of {deadline.TotalSeconds:0.###} s.");
+        else
+            Continue(context, service, Put(context, run, next), slots, mayStart: waitsFor is null);
+    }
+
+    private static JobRun Counted(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, string? waitsFor)
+    {
+        var next = run with
+        {
+            Wanted = slots.Count,
+            Succeeded = slots.Count(s => s.HasCompleted),
+            Failed = slots.Sum(s => s.Failures),
+            Reason = waitsFor ?? (slots.Count == 0 ? context.MissingNodeOf(service) : null),
+        };
+        return waitsFor is null && run.StartedAt is null ? next with { State = JobRunState.Running, StartedAt = context.Now } : next;
+    }
+
+    /// <returns>Which earlier run it waits for, for people; null when it may start.</returns>
+    private static string? Predecessor(ReconcileContext context, Service service, JobRun run)
+    {
+        if (service.Spec.Cron is { Overlap: CronOverlapPolicy.Allow })
+            return null;
+        var state = context.Tx.State;
+        if (state.RunsOf(service.Id).FirstOrDefault(r => !r.HasFinished && r.Number < run.Number) is { } unfinished)
+            return $"waiting for run {unfinished.Number} to finish{(unfinished.Revision == run.Revision ? "" : ", which runs the previous version")}";
+        return state.TasksOf(service.Id).FirstOrDefault(t => t.Run != run.Number && !t.IsOver) is { } task ? $"waiting for {task.Name} of an earlier run to stop" : null;
+    }
+
+    private static void Continue(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, bool mayStart)
+    {
+        var room = service.Spec.Job?.Parallelism ?? int.MaxValue;
+        foreach (var task in slots.SelectMany(s => s.Tasks.Tasks).Where(t => t.IsLive).TakeWhile(_ => !context.Tx.IsFull))
+        {
+            Tend(context, service, run, task, mayStart);
+            room--;
+        }
+
+        foreach (var slot in slots.Where(s => s.IsVacant).TakeWhile(_ => room > 0 && !context.Tx.IsFull))
+        {
+            var delay = slot.Delay(service.Spec.Restart);
+            context.MakeTask(service, slot.Tasks, mayStart ? DesiredTaskState.Running : DesiredTaskState.Ready, delay > TimeSpan.Zero ? context.Now + delay : null, slot.Failures, run: run);
+            room--;
+        }
+    }
+
+    private static void Tend(ReconcileContext context, Service service, JobRun run, ServiceTask task, bool mayStart)
+    {
+        if (task.Revision != run.Revision || (task.NodeId is { } id && context.Tx.State.Find(id) is { Availability: NodeAvailability.Drain }))
+            context.Stop(task);
+        else if (task is { Observed.Health: TaskHealth.Unhealthy, State: TaskState.Running })
+            context.SetDesired(task, DesiredTaskState.Shutdown);
+        else if (mayStart && task.Desired == DesiredTaskState.Ready)
+            context.SetDesired(task, DesiredTaskState.Running);
+        else if (task.WantsNode && RestartDecision.Sooner(task, service.Spec.Restart, context.Now) is { } sooner)
+            context.Tx.Put(task with { NotBefore = sooner });
+    }
+
+    private static string ReasonOf(ReconcileContext context, ServiceTask final) =>
+        final.RestartCount == 0 ? context.FailureOf(final) : $"{context.FailureOf(final).TrimEnd('.')}, after {final.RestartCount} {(final.RestartCount == 1 ? "retry" : "retries")}.";
+
+    /// <returns>The deadline if it has passed; otherwise null.</returns>
+    private static TimeSpan? DeadlineOf(ReconcileContext context, Service service, JobRun run)
+    {
+        if (service.Spec.Job?.Deadline is not { } deadline || run.StartedAt + deadline is not { } due)
+            return null;
+        if (due <= context.Now)
+            return deadline;
+        context.Schedule.Schedule(service.Id, due);
+        return null;
+    }
+
+    private static JobRun Put(ReconcileContext context, JobRun run, JobRun next)
+    {
+        if (next != run)
+            context.Tx.Put(next);
+        return next;
+    }
+}

@@ -1,0 +1,101 @@
+using Gantry.Model.Events;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Moves;
+
+/// <summary>
+/// Moves the task of one slot off a node that it must leave. Its replacement first starts on another node, or is prepared
+/// there if the two must not run at the same time (<see cref="StartFirstPolicy"/>). If no node fits, or the replacement fails, a
+/// task on a drained node is stopped anyway, but never more tasks of a service at a time than may be out of service; a
+/// misplaced one runs on.
+/// </summary>
+internal static class TaskDrainReconciler
+{
+    /// <summary>After a replacement of a misplaced task failed, the next one is tried after this time.</summary>
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
+
+    /// <returns>True when the slot has changed.</returns>
+    public static bool Apply(ReconcileContext context, Service service, SlotTasks slot, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    {
+        // Tasks of a global service are stopped with their node; the service's constraints decide which nodes it runs on.
+        if (service.Spec.Mode == ServiceMode.Global)
+            return false;
+
+        var isChanged = false;
+        foreach (var task in slot.Tasks.Where(t => t.IsLive).ToList())
+        {
+            var hasChanged = leaving.IsOnDrained(task) ? Leave(context, service, slot, task, minimum, leaving)
+                : leaving.IsMisplaced(task) ? Relocate(context, service, slot, task, minimum, leaving)
+                : StandDown(context, service, slot, task, leaving);
+            if (!hasChanged)
+                continue;
+            isChanged = true;
+            slot = slot.In(context, service.Id);
+        }
+
+        return isChanged;
+    }
+
+    private static bool Leave(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    {
+        var successor = SuccessorOf(slot, task, leaving);
+        var hasFailed = slot.Tasks.Any(t => t.HasEnded && t.CreatedAt > task.CreatedAt);
+        var mayWait = task.State == TaskState.Running && task.Revision == service.Revision && !hasFailed;
+        if (mayWait && successor is not null && IsOnItsWay(service, successor))
+            return false;
+        if (mayWait && successor is null)
+            context.MakeTask(service, slot, DesiredTaskState.Ready);
+        else if (minimum.Value.LetsStop(task))
+            context.Stop(task);
+        else
+            return false;
+        return true;
+    }
+
+    private static bool Relocate(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    {
+        if (task.State != TaskState.Running)
+        {
+            context.Stop(task);
+            return true;
+        }
+
+        if (SuccessorOf(slot, task, leaving) is not { } successor)
+        {
+            var retryAt = slot.Tasks.Where(t => t.HasEnded && t.CreatedAt > task.CreatedAt).Max(t => t.EndedAt) + RetryAfter;
+            if (retryAt > context.Now)
+                context.Schedule.Schedule(service.Id, retryAt.Value);
+            else if (leaving.MayReplaceIn(slot))
+                return context.MakeTask(service, slot, DesiredTaskState.Ready) is not null;
+            return false;
+        }
+
+        if (!StartFirstPolicy.IsReady(service, successor) || !minimum.Value.LetsStop(task))
+            return false;
+        context.Stop(task);
+        context.RecordEvent(task, EventType.TaskMoved, $"{task.Name} is being stopped on node {NameOf(context, task)}, because the placement rules of its service no longer allow this node; its replacement is on node {NameOf(context, successor)}.");
+        return true;
+    }
+
+    private static string? NameOf(ReconcileContext context, ServiceTask task) => task.NodeId is { } id ? context.Tx.State.Find(id)?.Name : null;
+
+    private static ServiceTask? SuccessorOf(SlotTasks slot, ServiceTask task, TasksLeavingNode leaving) =>
+        slot.Tasks.FirstOrDefault(t => t.Id != task.Id && t.IsLive && !leaving.Contains(t));
+
+    /// <summary>The replacement is not ready yet, and placing it has not failed.</summary>
+    private static bool IsOnItsWay(Service service, ServiceTask successor) =>
+        !StartFirstPolicy.IsReady(service, successor) && (successor.NodeId is not null || successor.Observed.Message == TaskStatusMessages.NoNodeYet);
+
+    /// <summary>Stops the replacement because it is no longer needed: the node accepts tasks again, or the task need not move.</summary>
+    private static bool StandDown(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
+    {
+        var others = task.Desired == DesiredTaskState.Ready ? slot.Tasks.Where(t => t.Id != task.Id)
+            : StartFirstPolicy.IsSafe(service) ? slot.Tasks.TakeWhile(t => t.Id != task.Id)
+            : [];
+        var isSpare = others.Any(t => t is { IsLive: true, Desired: DesiredTaskState.Running, Move: null } && t.Revision == task.Revision && !leaving.Contains(t));
+        if (isSpare)
+            context.Stop(task);
+        return isSpare;
+    }
+}

@@ -1,0 +1,42 @@
+using System.Collections.ObjectModel;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Reconcile;
+
+/// <summary>What a reconcile step works with. It contains all external input, so that the same context gives the same result.</summary>
+/// <param name="NodesFor">The nodes that a global service runs on: those that meet its constraints.</param>
+internal sealed record ReconcileContext(
+    Transaction Tx,
+    DateTimeOffset Now,
+    IdGenerator Ids,
+    Func<Service, IReadOnlyList<NodeId>> NodesFor)
+{
+    /// <summary>
+    /// Start of the period that the manager has observed without interruption: before that it was not running, or its
+    /// clock was changed.
+    /// </summary>
+    public DateTimeOffset WatchedSince { get; init; }
+
+    /// <summary>Returns how many slots an update replaces at a time, given their number.</summary>
+    public Func<int, int> SlotsAtATime { get; init; } = _ => 1;
+
+    /// <summary>Nothing is carried out: the state that the cluster converges to is only computed, and no time passes.</summary>
+    public bool IsPlan { get; init; }
+
+    /// <summary>Returns the running tasks of a replicated service that its placement rules no longer allow on their node.</summary>
+    public Func<Service, IReadOnlySet<TaskId>> MisplacedOf { get; init; } = _ => ReadOnlySet<TaskId>.Empty;
+
+    /// <summary>Returns what a global service without any node waits for, for people; null for any other service.</summary>
+    public Func<Service, string?> MissingNodeOf { get; init; } = _ => null;
+
+    /// <summary>
+    /// The tasks that this round created, by slot. A snapshot with them costs as much as the service has tasks, for each
+    /// slot that changed.
+    /// </summary>
+    public Dictionary<(ServiceId Service, int Slot, NodeId? Node), List<TaskId>> Created { get; } = [];
+
+    /// <summary>What must be checked again later even if nothing changes.</summary>
+    public ReconcileSchedule Schedule { get; } = new();
+}

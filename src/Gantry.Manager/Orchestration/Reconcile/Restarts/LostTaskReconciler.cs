@@ -1,0 +1,154 @@
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Restarts;
+
+/// <summary>
+/// Handles tasks whose node is lost, and those whose node came back. The slot of a lost task is filled on another node,
+/// but later reports from its worker still count. If the node returns before the replacement has started, or the task
+/// turns out to have completed, the replacement is stopped, unless the node is flapping.
+/// </summary>
+internal static class LostTaskReconciler
+{
+    /// <summary>After this time, a task that waits for its lost node is given up.</summary>
+    private static readonly TimeSpan GivenUpAfter = TimeSpan.FromHours(24);
+
+    public static void Apply(ReconcileContext context, Service service)
+    {
+        foreach (var task in context.Tx.State.TasksOf(service.Id).Where(t => t is { NodeId: not null, HasEnded: false, State: >= TaskState.Assigned } || HasCompletedLate(t)).ToList())
+        {
+            if (context.Tx.IsFull)
+                return;
+            if (task.HasEnded)
+                Credit(context, service, task);
+            else
+                Evaluate(context, service, task);
+        }
+    }
+
+    /// <summary>Since when a node's engine has been unavailable; null while it is available, or may be again in a moment.</summary>
+    private static DateTimeOffset? LostSince(ReconcileContext context, Node node) => node switch
+    {
+        { State: NodeState.Down, StateSince: { } since } => Watched(context, since),
+
+        // The worker is connected but its engine does not respond: after the same timeout, the containers count as lost.
+        { State: NodeState.EngineDown, StateSince: { } since } => Watched(context, since) + context.Tx.State.Settings.Liveness.DownAfter,
+        _ => null,
+    };
+
+    // After a weekend without power or a clock change, nobody watched whether the node came back: its timeout restarts.
+    // The same applies if the time was stored by a clock that was hours ahead of this one.
+    private static DateTimeOffset Watched(ReconcileContext context, DateTimeOffset since) =>
+        since < context.WatchedSince || since - context.Now > TimeSpan.FromHours(1) ? context.WatchedSince : since;
+
+    private static void Evaluate(ReconcileContext context, Service service, ServiceTask task)
+    {
+        if (context.Tx.State.Find(task.NodeId!.Value) is not { } node)
+            Orphan(context, LostTaskRetentionReason.Of(context.Tx.State, service) is null ? task with { LostAt = task.LostAt ?? context.Now } : task, "The node of this task was removed from the cluster.");
+        else if (LostSince(context, node) is { } since)
+            Miss(context, service, task, node, since);
+        else if (node.State == NodeState.Ready && task is { IsLost: true, Desired: <= DesiredTaskState.Running })
+            Return(context, service, task, node);
+    }
+
+    private static void Miss(ReconcileContext context, Service service, ServiceTask task, Node node, DateTimeOffset since)
+    {
+        var tie = LostTaskRetentionReason.Of(context.Tx.State, service);
+        var due = task switch
+        {
+            { IsLost: true, Desired: <= DesiredTaskState.Running, LostAt: { } lost } => Watched(context, lost) + GivenUpAfter,
+            { Desired: > DesiredTaskState.Running } => since,
+            _ => since + (tie is null ? service.Spec.NodeLoss?.ReplaceAfter ?? TimeSpan.Zero : GivenUpAfter),
+        };
+        if (due > context.Now)
+            context.Schedule.Schedule(service.Id, due);
+        else if (task.Desired > DesiredTaskState.Running || task.IsLost || tie is not null)
+            Orphan(context, task, $"Node {node.Name} is unreachable.");
+        else
+            Lose(context, task, node);
+    }
+
+    private static void Lose(ReconcileContext context, ServiceTask task, Node node)
+    {
+        context.Tx.Put(task with { LostAt = context.Now });
+        context.RecordEvent(task, EventType.TaskLost, $"{task.Name} is being replaced: node {node.Name} is unreachable.");
+    }
+
+    private static void Return(ReconcileContext context, Service service, ServiceTask task, Node node)
+    {
+        var others = context.Tx.State.TasksOf(service.Id).Where(t => t.Id != task.Id && t.Slot == task.Slot && t.Run == task.Run).ToList();
+        var successors = others.FindAll(t => t.IsLive);
+        var isDone = IsJob(service) && others.Exists(t => t.HasCompleted && t.CreatedAt > task.CreatedAt);
+        if (isDone || successors.Any(t => t.State >= TaskState.Starting))
+        {
+            context.Stop(task);
+            return;
+        }
+
+        // From a flapping node the task is moved permanently, or it would move with each loss. It keeps running there
+        // until its replacement starts: if the image cannot be pulled elsewhere, nothing goes out of service.
+        if (node.SettledAt is not null && successors.Any(t => t.State >= TaskState.Assigned))
+            return;
+
+        context.Tx.Put(task with { LostAt = null });
+        context.RecordEvent(task, EventType.TaskInService, $"{task.Name} is running again: node {node.Name} is back.");
+        if (IsCurrent(service, task))
+            successors.ForEach(successor => context.Stop(successor));
+    }
+
+    /// <summary>
+    /// A job completed on the lost node: it need not run again. If its replacement has started, that one's result
+    /// counts instead, because services that wait for the job must not start beside it.
+    /// </summary>
+    private static void Credit(ReconcileContext context, Service service, ServiceTask task)
+    {
+        var successors = context.Tx.State.TasksOf(service.Id).Where(t => t.Slot == task.Slot && t.Run == task.Run && t.CreatedAt > task.CreatedAt).ToList();
+        if (!IsJob(service) || !IsCurrent(service, task) || successors.Any(t => t.State >= TaskState.Starting))
+            return;
+        context.Tx.Put(task with { LostAt = null });
+        successors.ForEach(context.Stop);
+    }
+
+    private static bool HasCompletedLate(ServiceTask task) => task is { State: TaskState.Complete, IsLost: true, IsStopRequested: false };
+
+    // A run of a job keeps its revision when a new one is deployed.
+    private static bool IsCurrent(Service service, ServiceTask task) => task.Run is not null || task.Revision == service.Revision;
+
+    private static bool IsJob(Service service) => service.Spec.Restart.Condition is RestartCondition.OnFailure or RestartCondition.None;
+
+    // The manager sets this state, because no worker can. If the container still exists when the node returns, it
+    // belongs to no known task, and the worker removes it.
+    private static void Orphan(ReconcileContext context, ServiceTask task, string reason)
+    {
+        context.Tx.Put(task with
+        {
+            Observed = task.Observed with { State = TaskState.Orphaned, At = context.Now, Message = reason, Addresses = [], IsContainerGone = true },
+            EndedAt = context.Now,
+        });
+        context.RecordEvent(task, EventType.Ended(TaskState.Orphaned), $"{task.Name}: {reason}");
+    }
+}
+
+/// <summary>Why the tasks of a service stay assigned to a lost node instead of being replaced elsewhere. Pure.</summary>
+/// <param name="Why">For people, after "because".</param>
+internal sealed record LostTaskRetentionReason(string Why)
+{
+    /// <returns>Null when the tasks are replaced.</returns>
+    public static LostTaskRetentionReason? Of(Snapshot state, Service service)
+    {
+        if (service.Spec.NodeLoss is { Keeps: true })
+            return new LostTaskRetentionReason("the compose file disables it (x-gantry.node_loss.replace_after: never)");
+        if (service.Spec.Mode.IsGlobal)
+            return new LostTaskRetentionReason("its service is global and has its own task on each node");
+        return service.Spec.Restart.Condition == RestartCondition.None && !IsAwaited(state, service)
+            ? new LostTaskRetentionReason("it must run at most once (restart: \"no\"), and may have finished there")
+            : null;
+    }
+
+    // As for a Kubernetes job: "no" means that a failure is final, but others cannot start until one run has completed.
+    private static bool IsAwaited(Snapshot state, Service job) => state.ServicesOf(job.Stack).Any(
+        s => !s.IsRemoved && s.Spec.DependsOn.Any(d => d.Service == job.Name && d.Condition == DependencyCondition.CompletedSuccessfully));
+}

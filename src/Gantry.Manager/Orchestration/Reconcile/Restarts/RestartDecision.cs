@@ -1,0 +1,123 @@
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Restarts;
+
+/// <summary>What happens to a slot whose task has ended. Pure. A closed set: the constructor is private.</summary>
+internal abstract record RestartDecision
+{
+    /// <summary>A task that was in service this long was not in a crash loop: the slot's restart count is reset.</summary>
+    private static readonly TimeSpan ServedWell = TimeSpan.FromMinutes(1);
+
+    /// <summary>This many restarts in a row are a crash loop.</summary>
+    private const int CrashLoopRestarts = 3;
+
+    /// <summary>A task that was in service this long is restarted without delay the first time.</summary>
+    private static readonly TimeSpan ServedAWhile = TimeSpan.FromSeconds(10);
+
+    private RestartDecision() { }
+
+    /// <param name="NotBefore">Null: at once.</param>
+    /// <param name="RestartCount">The number of consecutive restarts, including this one.</param>
+    public sealed record Restart(DateTimeOffset? NotBefore, int RestartCount) : RestartDecision
+    {
+        public bool IsCrashLoop => RestartCount >= CrashLoopRestarts;
+
+        /// <summary>Whether the crash loop begins with this restart.</summary>
+        public bool BeginsCrashLoop => RestartCount == CrashLoopRestarts;
+    }
+
+    /// <summary>The task finished successfully.</summary>
+    public sealed record Completed : RestartDecision;
+
+    public sealed record GiveUp(string Reason) : RestartDecision;
+
+    /// <summary>When a task of a crash loop will have run long enough to end it. Null: it is not in service.</summary>
+    public static DateTimeOffset? CrashLoopEndsAt(ServiceTask task) => task.IsInService ? task.InServiceSince + ServedWell : null;
+
+    /// <returns>The task whose failure is final, if a slot of the service stays without a task of the current revision for that reason; otherwise null.</returns>
+    public static ServiceTask? GivenUp(Snapshot state, Service service, DateTimeOffset now) => SlotTasks.Of(state, service)
+        .Where(slot => slot.Current(service.Revision) is null && slot.Newest is { IsOver: true } newest && newest.Revision == service.Revision
+            && slot.Slot <= service.WantedReplicas && Of(slot, service, now) is GiveUp)
+        .Select(slot => slot.Newest)
+        .FirstOrDefault();
+
+    /// <summary>What happens to a slot whose newest task has ended at the service's revision.</summary>
+    public static RestartDecision Of(SlotTasks slot, Service service, DateTimeOffset now)
+    {
+        var newest = slot.Newest ?? throw new ArgumentException("The slot has no task.", nameof(slot));
+
+        // A user who changes or deploys a service wants another attempt: failures before that do not count.
+        var history = slot.Tasks.Where(t => t.Revision == service.Revision && !t.IsStopRequested && t.CreatedAt >= service.UpdatedAt);
+        var decision = After(newest, service.Spec.Restart, history, now);
+        return decision is GiveUp && newest.EndedAt < service.UpdatedAt ? new Restart(null, 0) : decision;
+    }
+
+    public static RestartDecision After(ServiceTask ended, RestartPolicy policy, IEnumerable<ServiceTask> history, DateTimeOffset now)
+    {
+        // The task was healthy but asked to stop, by a drain or by scaling down and up again: its slot is simply
+        // refilled. So is the slot of a lost node's task, unless it must never run twice: then it was not marked as lost.
+        var wasAsked = ended.State == TaskState.Orphaned && !ended.IsLost
+            ? policy.Condition != RestartCondition.None
+            : ended.IsLost || ended.IsStopRequested || (ended.State == TaskState.Shutdown && ended.Observed.Health != TaskHealth.Unhealthy);
+        if (wasAsked)
+            return new Restart(null, 0);
+        if (ended.State == TaskState.Complete && policy.Condition is (RestartCondition.None or RestartCondition.OnFailure))
+            return new Completed();
+
+        // A rejected task never ran, so that the next one is still the first run.
+        if (policy.Condition == RestartCondition.None && ended.State != TaskState.Rejected)
+            return new GiveUp($"{ended.Name} failed and its restart policy is 'none': {ended.Observed.Reason}");
+        if (IsSpent(ended, policy, history, now))
+            return new GiveUp($"{ended.Name} was restarted {policy.MaxAttempts} times, the maximum of its restart policy: {ended.Observed.Reason}");
+
+        return Again(ended, policy, now);
+    }
+
+    private static Restart Again(ServiceTask ended, RestartPolicy policy, DateTimeOffset now)
+    {
+        var count = RestartsInARow(ended) + 1;
+        var delay = count == 1 && Served(ended) >= ServedAWhile ? policy.Delay : policy.DelayBefore(count);
+        return new Restart(delay == TimeSpan.Zero ? null : Due(ended.EndedAt ?? now, delay, now), count);
+    }
+
+    /// <returns>
+    /// A new time to wait for, if the stored one is too far in the future because the clock was set back; otherwise
+    /// null.
+    /// </returns>
+    public static DateTimeOffset? Sooner(ServiceTask waiting, RestartPolicy policy, DateTimeOffset now)
+    {
+        var longest = policy.DelayBefore(waiting.RestartCount);
+        return waiting.NotBefore > now + longest ? now + longest : null;
+    }
+
+    // After a clock jump, a slot must not stay empty for longer than the delay.
+    private static DateTimeOffset Due(DateTimeOffset endedAt, TimeSpan delay, DateTimeOffset now)
+    {
+        var due = endedAt + delay;
+        return due > now + delay ? now + delay : due;
+    }
+
+    /// <summary>
+    /// Whether a restart lies within the policy's window before the given end of the slot's newest task. Its record
+    /// must be kept so that it can be counted.
+    /// </summary>
+    public static bool IsInWindow(ServiceTask restarted, RestartPolicy policy, DateTimeOffset ended) =>
+        policy.MaxAttempts is not null && policy.Window > TimeSpan.Zero && restarted.RestartCount > 0 && restarted.CreatedAt >= ended - policy.Window;
+
+    // Counted back from the end, not from now: a decision to give up must not change when it is evaluated again later.
+    private static bool IsSpent(ServiceTask ended, RestartPolicy policy, IEnumerable<ServiceTask> history, DateTimeOffset now)
+    {
+        if (policy.MaxAttempts is not { } most)
+            return false;
+        return policy.Window > TimeSpan.Zero
+            ? history.Count(t => IsInWindow(t, policy, ended.EndedAt ?? now)) >= most
+            : RestartsInARow(ended) >= most;
+    }
+
+    private static int RestartsInARow(ServiceTask ended) => Served(ended) >= ServedWell ? 0 : ended.RestartCount;
+
+    private static TimeSpan Served(ServiceTask ended) =>
+        ended is { InServiceSince: { } since, EndedAt: { } end } ? end - since : TimeSpan.Zero;
+}

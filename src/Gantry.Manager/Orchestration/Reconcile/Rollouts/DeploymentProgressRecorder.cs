@@ -1,0 +1,266 @@
+using Gantry.Manager.Orchestration.Reconcile.Jobs;
+using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
+
+/// <summary>Records the progress of each deployment, and its result.</summary>
+internal static class DeploymentProgressRecorder
+{
+    /// <summary>
+    /// Number of deployments kept per service, and for the stack as a whole: a service that is scaled often must not
+    /// displace the history of deploys.
+    /// </summary>
+    private const int DeploymentsKept = 20;
+
+    /// <summary>As long as its events are kept: names of short-lived stacks must not fill the store.</summary>
+    private static readonly TimeSpan KeptAfterStack = TimeSpan.FromDays(14);
+
+    public static void Apply(ReconcileContext context, string stack)
+    {
+        var deployments = context.Tx.State.DeploymentsOf(stack).ToList();
+        var newest = deployments.Count > 0 ? deployments[^1] : null;
+        foreach (var deployment in deployments.Where(d => d.State == DeploymentState.Running))
+        {
+            if (IsTakenOver(deployment, deployments))
+                Finish(context, deployment, DeploymentState.Superseded, $"Superseded by deployment {newest?.Id.Value.Shown}.");
+            else
+                Follow(context, deployment);
+        }
+
+        if (newest is { State: DeploymentState.Succeeded, FinishedAt: { } finishedAt })
+            FailLate(context, newest, finishedAt);
+
+        foreach (var old in TooOld(context, stack, deployments).Where(d => d.State != DeploymentState.Running).ToList())
+            context.Tx.Remove(old.Id);
+    }
+
+    /// <summary>An update is watched for a while after its deployment has succeeded: if it is rolled back then, the deployment has failed after all.</summary>
+    private static void FailLate(ReconcileContext context, Deployment deployment, DateTimeOffset finishedAt)
+    {
+        var undone = context.Tx.State.ServicesOf(deployment.Stack).FirstOrDefault(s => (deployment.Service is null || s.Name == deployment.Service) && s.Rollback is { IsRequested: false, CausedBy: null } rollback && rollback.At >= finishedAt);
+        if (undone is not null)
+            Finish(context, deployment with { Services = [.. deployment.Services.Select(s => s.Service == undone.Name ? s with { State = DeploymentState.Failed } : s)] }, DeploymentState.Failed, $"{undone.Rollback!.Reason} {DeploymentRelease.RolledBack}");
+    }
+
+    private static IEnumerable<Deployment> TooOld(ReconcileContext context, string stack, List<Deployment> deployments)
+    {
+        var pushedOut = deployments.GroupBy(d => d.Service).SelectMany(g => g.SkipLast(DeploymentsKept));
+        return context.Tx.State.FindStack(stack) is null
+            ? pushedOut.Union(deployments.Where(d => context.Now - d.FinishedAt > KeptAfterStack))
+            : pushedOut;
+    }
+
+    private static bool IsTakenOver(Deployment deployment, IReadOnlyList<Deployment> all) =>
+        all.Any(d => d.CreatedAt > deployment.CreatedAt && (d.Service is null || d.Service == deployment.Service));
+
+    private static void Follow(ReconcileContext context, Deployment deployment)
+    {
+        var state = context.Tx.State;
+        var stack = state.FindStack(deployment.Stack);
+        if (stack is not null && stack.AppliedRevision < deployment.ToRevision)
+            return;
+
+        var services = ServicesOf(state, deployment);
+        var release = DeploymentRelease.Find(state, deployment);
+        var progress = services.Select(s => DeploymentRelease.Adjust(state, release, s, ProgressOf(context, s, deployment))).ToList();
+        if (deployment.Kind == DeploymentTrigger.Remove && deployment.Service is null && stack is not null && services.Count == 0)
+            return;
+        var next = deployment with
+        {
+            Services = progress,
+            AllowedActions = [.. Enum.GetValues<RolloutAction>().Where(action => services.Any(s => context.Tx.Allows(s, action)))],
+            Failures = TaskOutcomeCollector.FailuresOf(state, services, deployment),
+            EngineWarnings = [.. EngineWarningCollector.Of(state, services, deployment)],
+        };
+        if (DeploymentRelease.FindFailure(state, release, next) is { } failure)
+            Finish(context, next, DeploymentState.Failed, failure);
+        else if (release?.Failure is null && progress.All(p => p.State == DeploymentState.Succeeded))
+            Finish(context, next, DeploymentState.Succeeded, reason: null);
+        else if (HasNews(deployment, next))
+            context.Tx.Put(next);
+    }
+
+    private static List<Service> ServicesOf(Snapshot state, Deployment deployment) =>
+        [.. state.ServicesOf(deployment.Stack).Where(s => deployment.Service is null ? s.OneOffOf is null : s.Name == deployment.Service)];
+
+    private static bool HasNews(Deployment before, Deployment after) =>
+        !after.Services.SequenceEqual(before.Services) || after.Failures.Count != before.Failures.Count
+        || !after.AllowedActions.SequenceEqual(before.AllowedActions) || !after.EngineWarnings.SequenceEqual(before.EngineWarnings);
+
+    // However a service is doing while it waits for its turn to stop, that is no failure of the stop.
+    private static ServiceDeploymentProgress ProgressOf(ReconcileContext context, Service service, Deployment deployment) =>
+        !service.IsRemoved && context.Tx.State.FindStack(service.Stack) is { } stack && (stack.IsRemoved || (stack.IsStopped && !service.IsStopped))
+            ? new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted: 0, Done: 0) { Blocked = "waiting for the services that depend on it to stop" }
+            : OwnProgressOf(context, service, deployment);
+
+    private static ServiceDeploymentProgress OwnProgressOf(ReconcileContext context, Service service, Deployment deployment)
+    {
+        if (service.Spec.Mode.IsJob && !service.IsRemoved)
+            return JobProgressOf(context, service);
+        var progress = CurrentOf(context, service, deployment);
+        if (service.Rollback is not { IsRequested: false } rollback || rollback.At < deployment.CreatedAt)
+            return progress;
+        if (progress.State == DeploymentState.Running)
+            return progress with { Blocked = rollback.CausedBy is { } other ? $"rolling back, because {other} failed" : $"rolling back: {rollback.Reason}" };
+        if (rollback.CausedBy is { } cause && progress.State != DeploymentState.Failed)
+            return progress with { State = DeploymentState.Failed, Blocked = $"rolled back, because {cause} failed" };
+        var end = progress.State == DeploymentState.Failed ? $"The rollback failed, too: {progress.Blocked}" : DeploymentRelease.RolledBack;
+        return progress with { State = DeploymentState.Failed, Blocked = $"{rollback.Reason} {end}" };
+    }
+
+    private static ServiceDeploymentProgress JobProgressOf(ReconcileContext context, Service service)
+    {
+        var progress = JobDeploymentProgressCalculator.Of(context, service);
+        return progress is { State: DeploymentState.Running, Blocked: null }
+            ? progress with { Blocked = Blocking(context, service, [.. SlotTasks.CurrentTasks(context.Tx.State, service)], lastFailure: null) }
+            : progress;
+    }
+
+    private static ServiceDeploymentProgress CurrentOf(ReconcileContext context, Service service, Deployment deployment)
+    {
+        var tasks = context.Tx.State.TasksOf(service.Id).ToList();
+        var current = SlotTasks.CurrentTasks(context.Tx.State, service).ToList();
+        var misplaced = context.MisplacedOf(service);
+
+        // A lost task may still be running, but nobody can stop it until its node returns: the deployment does not wait for that.
+        var leaving = tasks.Count(t => !t.IsOver && (IsLeaving(service, t) || misplaced.Contains(t.Id)));
+        var failures = DeploymentFailures.Find(context, service, deployment, current);
+        var progress = new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted(context, service), Done(context, service, current, failures))
+        {
+            Old = tasks.Count(t => t.Revision != service.Revision && !t.IsOver),
+            Failures = failures.Count,
+        };
+        if (service.IsRemoved)
+            return progress with { Blocked = leaving > 0 ? $"stopping {leaving} {(leaving == 1 ? "task" : "tasks")}" : null };
+        if (HasHaltFailed(service))
+            return progress with { State = DeploymentState.Failed, Blocked = service.HaltReason };
+        if (RolloutProgressLimit.Waiting(service) is { } stage)
+            return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
+        return progress.Done >= progress.Wanted && leaving == 0 && IsThrough(context, service)
+            ? progress with { State = DeploymentState.Succeeded }
+            : Pending(context, service, current, misplaced, progress, failures);
+    }
+
+    // A service that is stopped or scaled to zero has nothing left to update.
+    private static bool HasHaltFailed(Service service) =>
+        service is { IsHalted: true, IsStopped: false } && (service.Spec.Mode.IsGlobal || service.WantedReplicas > 0);
+
+    private static bool IsThrough(ReconcileContext context, Service service) =>
+        HasItsPorts(context, service) && (service.WantedReplicas == 0 || !RolloutProgressLimit.HasStepsLeft(service, service.Rollout));
+
+    private static ServiceDeploymentProgress Pending(
+        ReconcileContext context, Service service, List<ServiceTask> current, IReadOnlySet<TaskId> misplaced, ServiceDeploymentProgress progress, DeploymentFailures failures) =>
+        Stranded(context, service, current.Where(t => misplaced.Contains(t.Id))) is { } stranded
+            ? progress with { State = DeploymentState.Failed, Blocked = stranded }
+            : GetUnfinishedProgress(context, service, current, progress, failures);
+
+    // The old tasks of a blue-green release stay for a while after the switch, which is what the deployment is about.
+    private static bool IsLeaving(Service service, ServiceTask task) =>
+        task.Desired >= DesiredTaskState.Shutdown || (task.Revision != service.Revision && service.ServingRevision != service.Revision);
+
+    /// <returns>Why a task stays where its service may no longer run, for people; null when each can still move.</returns>
+    private static string? Stranded(ReconcileContext context, Service service, IEnumerable<ServiceTask> misplaced) => misplaced
+        .Select(task => (Task: task, Next: context.Tx.State.TasksOf(service.Id).LastOrDefault(t => t.Slot == task.Slot && t.CreatedAt > task.CreatedAt)))
+        .Where(pair => pair.Next is { HasEnded: true, IsStopRequested: false } or { IsLive: true, NodeId: null } && pair.Next.Observed.Message != TaskStatusMessages.NoNodeYet)
+        .Select(pair => $"{pair.Task.Name} is still running on node {context.Tx.State.Find(pair.Task.NodeId!.Value)?.Name}, which its placement rules no longer allow, and cannot be moved: {pair.Next!.Observed.Reason}")
+        .FirstOrDefault();
+
+    private static ServiceDeploymentProgress GetUnfinishedProgress(
+        ReconcileContext context, Service service, List<ServiceTask> current, ServiceDeploymentProgress progress, DeploymentFailures failures)
+    {
+        var lastFailure = current.Where(t => t.HasFailed).MaxBy(t => t.CreatedAt);
+        if (failures.ExceedsLimit(current))
+            return progress with { State = DeploymentState.Failed, Blocked = lastFailure is null ? null : context.FailureOf(lastFailure) };
+        return RestartDecision.GivenUp(context.Tx.State, service, context.Now) is { } final
+            ? progress with { State = DeploymentState.Failed, Blocked = context.FailureOf(final) }
+            : progress with { Blocked = Blocking(context, service, current, lastFailure) };
+    }
+
+    // A worker receives a new port once it is stored, and reports within a moment if another process holds it. Starting
+    // new tasks takes longer than that; if only the ports changed, this wait is needed.
+    private static bool HasItsPorts(ReconcileContext context, Service service)
+    {
+        if (service.Spec.Ports.Count == 0 || service.WantedReplicas == 0 || context.Tx.State.TasksOf(service.Id).Where(t => t.IsInService).All(t => t.Observed.IsPublished))
+            return true;
+        var heardAt = service.UpdatedAt + TaskStabilityCheck.StableFor;
+        if (heardAt > context.Now)
+        {
+            context.Schedule.Schedule(service.Stack, heardAt);
+            return false;
+        }
+
+        return ConflictingPortDetector.ReasonOf(context.Tx.State, service) is null;
+    }
+
+    private static int Done(ReconcileContext context, Service service, List<ServiceTask> current, DeploymentFailures failures) =>
+        current.Where(t => IsDone(context, service, t, failures)).Select(t => (t.Slot, t.Slot == 0 ? t.NodeId : null)).Distinct().Count();
+
+    private static int Wanted(ReconcileContext context, Service service) =>
+        service.Spec.Mode == ServiceMode.Global ? WantedNodes(context, service) : service.WantedReplicas;
+
+    private static int WantedNodes(ReconcileContext context, Service service)
+    {
+        if (service.IsStopped || service.IsRemoved)
+            return 0;
+
+        // Before the first node is ready, how many there will be is unknown, but a deployment without any task is no success.
+        var nodes = context.NodesFor(service).Count;
+        return nodes == 0 && context.MissingNodeOf(service) is not null ? 1 : nodes;
+    }
+
+    private static bool IsDone(ReconcileContext context, Service service, ServiceTask task, DeploymentFailures failures)
+    {
+        if (task.State == TaskState.Complete)
+            return task is { HasCompleted: true, IsStopRequested: false } && service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
+
+        // Who writes a monitor wants every task watched that long, also a healthy one.
+        var doneAt = service.UpdatePolicy.Monitor is { } monitor && task.IsInService ? task.InServiceSince + monitor : task.StableAt(failures.GetProofTime(task));
+        if (failures.IsCrashLoop(task) || doneAt is not { } stableAt)
+            return false;
+        if (stableAt <= context.Now)
+            return RolloutReconciler.IsReachable(context, service, task);
+        context.Schedule.Schedule(service.Stack, stableAt);
+        return false;
+    }
+
+    private static string? Blocking(ReconcileContext context, Service service, List<ServiceTask> current, ServiceTask? lastFailure)
+    {
+        if ((ServiceStartPrerequisiteCheck.Waiting(context.Tx.State, service) ?? context.MissingNodeOf(service)) is { } waiting)
+            return waiting;
+        var stuck = current.FirstOrDefault(t => t is { IsLive: true, State: TaskState.Pending } && t.NotBefore is null);
+        if (stuck is { Observed.Message: { Length: > 0 } message } && message != TaskStatusMessages.NoNodeYet)
+            return $"{stuck.Name}: {message}";
+        return lastFailure is not null && !current.Any(t => t.IsInService && t.Slot == lastFailure.Slot)
+            ? context.FailureOf(lastFailure)
+            : CheckSays(current) ?? TaskStartupStatusFormatter.ReasonOf(context, service, current) ?? ConflictingPortDetector.ReasonOf(context.Tx.State, service);
+    }
+
+    // The engine only reports a task as unhealthy after several failures, which can take minutes: the check's output is
+    // available earlier.
+    private static string? CheckSays(List<ServiceTask> current)
+    {
+        var unsure = current.FirstOrDefault(t => t is { IsLive: true, State: TaskState.Running, Observed.Health: TaskHealth.Starting });
+        return unsure?.Observed.HealthWords is { } words ? $"{unsure.Name}: its health check has not passed yet: {words}" : null;
+    }
+
+    private static void Finish(ReconcileContext context, Deployment deployment, DeploymentState state, string? reason)
+    {
+        var kept = state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];
+        reason = DeploymentRelease.AppendKeptChanges(reason, kept);
+        var finished = deployment with { State = state, Reason = reason, FinishedAt = context.Now, AllowedActions = [], KeptChanges = kept };
+        context.Tx.Put(TaskOutcomeCollector.WithOutcomes(context.Tx.State, ServicesOf(context.Tx.State, deployment), finished));
+        var word = state.ToString().ToLowerInvariant();
+        context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.Ended(state), $"Deployment {deployment.Id.Value.Shown} of {deployment.Stack} {word}{(reason is null ? "." : $": {reason}")}")
+        {
+            Stack = deployment.Stack,
+            Service = deployment.Service,
+            Actor = deployment.CreatedBy,
+        });
+    }
+}

@@ -1,0 +1,32 @@
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
+
+/// <summary>
+/// Collects engine warnings about the tasks of a deployment: each sentence once per service, however many tasks it has.
+/// Pure.
+/// </summary>
+internal static class EngineWarningCollector
+{
+    private const int MostNamed = 3;
+
+    public static IReadOnlyList<string> Of(Snapshot state, IEnumerable<Service> services, Deployment deployment) =>
+    [
+        .. from service in services
+           from said in state.TasksOf(service.Id)
+               .Where(t => t.Revision == service.Revision && t.CreatedAt >= deployment.CreatedAt)
+               .SelectMany(t => t.Observed.EngineWarnings.Select(words => (Words: words, Node: t.NodeId is { } id ? state.Find(id)?.Name ?? $"{id}" : "")))
+               .Distinct()
+               .GroupBy(w => w.Words, w => w.Node)
+               .OrderBy(g => g.Key, StringComparer.Ordinal)
+           select $"Service '{service.Name}': warning from the engine of {Named(said)}: {said.Key}",
+    ];
+
+    private static string Named(IEnumerable<string> nodes)
+    {
+        var sorted = nodes.Order(StringComparer.Ordinal).ToList();
+        return string.Join(", ", sorted.Take(MostNamed)) + (sorted.Count > MostNamed ? ", …" : "");
+    }
+}

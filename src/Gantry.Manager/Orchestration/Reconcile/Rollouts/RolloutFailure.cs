@@ -1,0 +1,88 @@
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
+
+/// <summary>Why an update ends early, and what follows: it stops where it is, or the last version that worked is restored.</summary>
+/// <param name="Reason">For people: which task failed, and why.</param>
+internal sealed record RolloutFailure(ServiceTask Task, string Reason)
+{
+    /// <returns>Null while no more slots have failed than the file allows, and the update makes progress.</returns>
+    public static RolloutFailure? Find(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, Rollout rollout)
+    {
+        var policy = service.UpdatePolicy;
+        if (service.FailureAction == UpdateFailureAction.Continue)
+            return null;
+        if (FailedJobOf(context, service) is { } job && slots.SelectMany(s => s.Tasks).LastOrDefault(t => t.IsLive) is { } waiting)
+            return new RolloutFailure(waiting, job);
+        var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
+        var failed = slots.Select(s => FailureIn(service, s, judge)).OfType<ServiceTask>().ToList();
+        return failed.Count > policy.MaxFailureRatio * slots.Count ? new RolloutFailure(failed[0], context.FailureOf(failed[0])) : Stuck(context, service, slots, rollout);
+    }
+
+    /// <returns>Why a job that must complete before the new version starts never will, for people; null if it may.</returns>
+    private static string? FailedJobOf(ReconcileContext context, Service service)
+    {
+        var state = context.Tx.State;
+        return (from dependency in service.StartDependencies
+                where dependency is { Condition: DependencyCondition.CompletedSuccessfully, Required: true }
+                let job = state.FindService(service.Stack, dependency.Service)
+                where job is { IsRemoved: false, Spec.Mode.IsJob: true }
+                let run = JobRunQueries.FindFinalFailure(state, job)
+                where run is not null
+                select $"{job.Name} failed: {run.Reason}").FirstOrDefault();
+    }
+
+    public static bool HasFailed(Service service, SlotTasks slot, StartupFailureJudge judge) => FailureIn(service, slot, judge) is not null;
+
+    public static void Handle(ReconcileContext context, Service service, RolloutFailure failure)
+    {
+        // A new task that never started must not wait for ever beside the old one that keeps running.
+        StopAll(context, service, t => t.Desired == DesiredTaskState.Ready);
+        if (service.FailureAction == UpdateFailureAction.Rollback && !service.IsRollingBack && context.Tx.LastWorking(service) is { } earlier)
+        {
+            // The restored placement rules might find them a node.
+            StopAll(context, service, t => t.NodeId is null);
+            var restored = context.Tx.RollBack(service, earlier, failure.Reason, context.Now);
+            context.RecordEvent(failure.Task, EventType.ServiceRolledBack, $"The update of {service.FullName} failed and is rolled back to revision {restored.Revision}: {failure.Reason}");
+            return;
+        }
+
+        context.Tx.Put(service with { HaltedRevision = service.Revision, HaltReason = failure.Reason, Rollout = null });
+        context.RecordEvent(failure.Task, EventType.ServiceUpdateHalted, $"The {(service.IsRollingBack ? "rollback" : "update")} of {service.FullName} was stopped: {failure.Reason}");
+    }
+
+    private static void StopAll(ReconcileContext context, Service service, Func<ServiceTask, bool> isMeant)
+    {
+        foreach (var task in context.Tx.State.TasksOf(service.Id).Where(t => t.IsLive && t.Revision == service.Revision && isMeant(t)).ToList())
+            context.Stop(task);
+    }
+
+    // Earlier failures do not count: the revision may have run before, or is being retried.
+    private static ServiceTask? FailureIn(Service service, SlotTasks slot, StartupFailureJudge judge) => slot.Tasks.FirstOrDefault(t =>
+        t.Revision == service.Revision && t.CreatedAt >= service.UpdatedAt && (t.HasFailed || HasEndedEarly(service, t)) && !judge.IsExcused(t));
+
+    /// <summary>As in Swarm: what is always restarted is meant to run on, so that even a good end is a failure while it is watched.</summary>
+    public static bool HasEndedEarly(Service service, ServiceTask task) =>
+        task is { HasCompleted: true, IsStopRequested: false } && service.Spec.Restart.Condition == RestartCondition.Any
+        && !(task.EndedAt - task.InServiceSince >= (service.UpdatePolicy.Monitor ?? RolloutReconciler.WatchedFor));
+
+    /// <summary>The update waits for a task that has not gone into service within the progress deadline.</summary>
+    private static RolloutFailure? Stuck(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, Rollout rollout)
+    {
+        if (context.IsPlan || rollout.ProgressAt is not { } progressAt || slots.Select(s => s.Current(service.Revision)).FirstOrDefault(t => t is { IsInService: false }) is not { } stuck)
+            return null;
+        var last = slots.Max(s => s.Current(service.Revision)?.InServiceSince);
+        var since = new[] { progressAt, stuck.CreatedAt, last ?? progressAt }.Max();
+        var end = since + service.Release.EffectiveDeadline;
+        if (end > context.Now)
+        {
+            context.Schedule.Schedule(service.Id, end);
+            return null;
+        }
+
+        return new RolloutFailure(stuck, $"{stuck.Name} was not ready within {service.Release.EffectiveDeadline.TotalSeconds:0} s: {stuck.Observed.Reason.TrimEnd('.')}.");
+    }
+}

@@ -1,0 +1,98 @@
+using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
+
+/// <summary>
+/// Tells which failures of a service count against its deployment. A task that fails while another service of the same
+/// deploy is still starting may only lack that service, as nginx does with an upstream name: it is retried, and judged
+/// once the other service is up or has failed itself. Valid for one round.
+/// </summary>
+/// <param name="since">When the deploy began.</param>
+internal sealed class StartupFailureJudge(ReconcileContext context, Service service, DateTimeOffset since)
+{
+    /// <summary>
+    /// A deployment counts as failed when this many tasks of one revision failed before they were in service; failed
+    /// tasks are still replaced. An update fails with the first.
+    /// </summary>
+    public const int FailuresAllowed = 3;
+
+    /// <summary>Names and routes reach every node within this time after a task went into service.</summary>
+    private static readonly TimeSpan Propagation = TimeSpan.FromSeconds(1);
+
+    private Verdict? _verdict;
+
+    /// <summary>Whether the task's end is no failure of the deployment.</summary>
+    public bool IsExcused(ServiceTask task)
+    {
+        // A container that could not be created or started has not looked for another service.
+        if (task.Observed.StartedAt is null || task.Observed.OomKilled)
+            return false;
+        _verdict ??= Decide();
+        return _verdict.IsAnotherStarting || HasStartedTooEarly(task, _verdict.LastUpAt);
+    }
+
+    private static bool HasStartedTooEarly(ServiceTask task, DateTimeOffset? upAt) =>
+        (task.NotBefore ?? task.CreatedAt) < upAt + Propagation
+        && (task.InServiceSince is null || task.EndedAt <= upAt + TaskStabilityCheck.StableFor);
+
+    private Verdict Decide()
+    {
+        var state = context.Tx.State;
+        if (RestartDecision.GivenUp(state, service, context.Now) is not null)
+            return new Verdict(IsAnotherStarting: false, LastUpAt: null);
+
+        var all = state.ServicesOf(service.Stack).ToList();
+        var awaited = OneTimeJobs.FindAwaited(all.Select(s => s.FileSpec));
+        var failing = state.FindStack(service.Stack)?.Release?.AlreadyFailing ?? [];
+        var others = all.Where(s => s.Id != service.Id && s.UpdatedAt >= since && s is { WantedReplicas: > 0, OneOffOf: null, Spec.Cron: null })
+            .Where(s => !failing.Contains(s.Name) && !IsWaitedFor(state, s))
+            .Select(s => (Service: s, UpAt: FindUpTime(state, s, OneTimeJobs.Contains(s.Spec, awaited)))).ToList();
+        var lastUpAt = others.Where(other => other.UpAt >= since).Max(other => other.UpAt);
+        var deadline = since + service.Release.EffectiveDeadline;
+        var isAnotherStarting = deadline > context.Now && others.Exists(other => other.UpAt is null && IsStarting(state, other.Service, lastUpAt));
+        if (isAnotherStarting)
+        {
+            context.Schedule.Schedule(service.Id, deadline);
+            context.Schedule.Schedule(service.Stack, deadline);
+        }
+
+        return new Verdict(isAnotherStarting, lastUpAt);
+    }
+
+    // The service's tasks did not start before this one was up.
+    private bool IsWaitedFor(Snapshot state, Service other) => ReleaseHold.IsHeldBy(state, service, other)
+        || service.Spec.DependsOn.Any(d => d.Service == other.Name && d.Condition != DependencyCondition.Started);
+
+    /// <returns>When its first task of this deploy went into service, or when the job was done; null until then.</returns>
+    private DateTimeOffset? FindUpTime(Snapshot state, Service other, bool isOneTime)
+    {
+        if (other.Spec.Mode.IsJob)
+            return JobRunQueries.IsDone(state, other) ? JobRunQueries.Deciding(state, other)?.FinishedAt : null;
+        var tasks = state.TasksOf(other.Id).Where(t => t.Revision == other.Revision);
+        return isOneTime
+            ? tasks.Where(t => t is { HasCompleted: true, IsStopRequested: false }).Max(t => t.EndedAt)
+            : tasks.Where(t => t.HasWorked && (!(t.EndedAt < since) || t is { HasCompleted: true, IsStopRequested: false })).Min(t => t.InServiceSince);
+    }
+
+    private bool IsStarting(Snapshot state, Service other, DateTimeOffset? lastUpAt)
+    {
+        if (other.IsHalted || other.Rollout is { IsPaused: true } || ServiceStartPrerequisiteCheck.Waiting(state, other) is not null)
+            return false;
+        return other.Spec.Mode.IsJob ? JobRunQueries.FindFinalFailure(state, other) is null : CanComeUp(state, other, lastUpAt);
+    }
+
+    private bool CanComeUp(Snapshot state, Service other, DateTimeOffset? lastUpAt)
+    {
+        var tasks = state.TasksOf(other.Id).Where(t => t.Revision == other.Revision && t.CreatedAt >= since).ToList();
+        var failures = tasks.Count(t => t.HasFailed && !HasStartedTooEarly(t, lastUpAt));
+        return failures < (other.Rollout is null ? FailuresAllowed : 1)
+            && !tasks.Exists(t => t.WantsNode && t.Observed.Message != TaskStatusMessages.NoNodeYet)
+            && RestartDecision.GivenUp(state, other, context.Now) is null
+            && (!other.Spec.Mode.IsGlobal || context.NodesFor(other).Count > 0);
+    }
+
+    private sealed record Verdict(bool IsAnotherStarting, DateTimeOffset? LastUpAt);
+}

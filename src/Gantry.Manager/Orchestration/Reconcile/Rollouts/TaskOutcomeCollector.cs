@@ -1,0 +1,57 @@
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
+
+/// <summary>Copies what became of a deployment's tasks into its record, which outlives theirs. Pure.</summary>
+internal static class TaskOutcomeCollector
+{
+    /// <summary>With 4 KB of output each, and the outcomes, a record stays below half of the 1.5 MiB that etcd takes in one request.</summary>
+    private const int MostFailures = 100;
+
+    /// <summary>Asked in each round: a slot is refilled after a failure, and the records of its earlier tasks are removed.</summary>
+    public static IReadOnlyList<TaskFailure> FailuresOf(Snapshot state, IEnumerable<Service> services, Deployment deployment)
+    {
+        if (deployment.Failures.Count >= MostFailures)
+            return deployment.Failures;
+        var known = deployment.Failures.Select(f => f.TaskId).ToHashSet();
+        var failed = services.SelectMany(s => state.TasksOf(s.Id).Where(t => t.HasFailed || RolloutFailure.HasEndedEarly(s, t)))
+            .Where(t => t.CreatedAt >= deployment.CreatedAt && !known.Contains(t.Id))
+            .OrderBy(t => t.CreatedAt).ThenBy(t => t.Id)
+            .Take(MostFailures - known.Count)
+            .Select(t => new TaskFailure(t.Id, t.Name, NodeOf(state, t), PhaseOf(t.Observed), t.Observed.Reason)
+            {
+                ExitCode = t.Observed.ExitCode,
+                OomKilled = t.Observed.OomKilled,
+                HealthOutput = t.Observed.HealthOutput,
+                Output = t.Observed.LastOutput,
+            });
+        return [.. deployment.Failures, .. failed];
+    }
+
+    /// <summary>Asked when the deployment finishes, so that its record is not rewritten for each step of each task.</summary>
+    public static Deployment WithOutcomes(Snapshot state, IReadOnlyList<Service> services, Deployment deployment)
+    {
+        var failures = FailuresOf(state, services, deployment);
+        var failed = failures.Select(f => f.TaskId).ToHashSet();
+        var removed = failures.Where(f => state.Find(f.TaskId) is null).Select(f => new TaskOutcome(f.TaskId, f.Task, f.Node, TaskState.Failed.Word(), null));
+        var present = services.OrderBy(s => s.Name, StringComparer.Ordinal)
+            .SelectMany(s => state.TasksOf(s.Id).Where(t => t.CreatedAt >= deployment.CreatedAt).OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt))
+            .Select(t => new TaskOutcome(
+                t.Id, t.Name, NodeOf(state, t), failed.Contains(t.Id) ? TaskState.Failed.Word() : t.StateWord,
+                t.InServiceSince - t.CreatedAt is { } took ? Math.Round(took.TotalSeconds, 1) : null));
+        return deployment with { Failures = failures, Tasks = [.. removed.Concat(present).Take(Deployment.MostTasks)] };
+    }
+
+    private static string? NodeOf(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id)?.Name : null;
+
+    private static TaskFailurePhase PhaseOf(ObservedTaskStatus observed) => observed switch
+    {
+        { FailedItsCheck: true } => TaskFailurePhase.HealthCheck,
+        { StartedAt: not null } => TaskFailurePhase.Run,
+        { ContainerId: not null } => TaskFailurePhase.Start,
+        _ => TaskFailurePhase.Prepare,
+    };
+}

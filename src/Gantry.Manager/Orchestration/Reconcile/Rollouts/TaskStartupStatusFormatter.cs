@@ -1,0 +1,45 @@
+using Gantry.Manager.State;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
+
+/// <summary>Describes what a task that is assigned to a node but not yet running is doing.</summary>
+internal static class TaskStartupStatusFormatter
+{
+    /// <summary>Most tasks are running by then, and a deployment that goes well needs no message.</summary>
+    private static readonly TimeSpan UsualStart = TimeSpan.FromSeconds(5);
+
+    /// <returns>
+    /// For people. The text is stored whenever it changes, so it stays the same until the task's state does. Null when
+    /// no task takes long.
+    /// </returns>
+    public static string? ReasonOf(ReconcileContext context, Service service, IEnumerable<ServiceTask> current)
+    {
+        // A task in state ready that may not start yet is waiting for its predecessor.
+        var starting = current.FirstOrDefault(t => t.IsLive && (t.State is TaskState.Assigned or TaskState.Preparing
+            || t is { State: TaskState.Starting, Desired: DesiredTaskState.Running }));
+        if (starting is not { NodeId: { } id } || context.Tx.State.Find(id) is not { } node)
+            return null;
+        var placed = starting.NotBefore is { } due && due > starting.CreatedAt ? due : starting.CreatedAt;
+        if (placed + UsualStart > context.Now)
+        {
+            context.Schedule.Schedule(service.Stack, placed + UsualStart);
+            return null;
+        }
+
+        return $"{starting.Name}: {Doing(context.Tx.State, service, starting, node)}";
+    }
+
+    private static string Doing(Snapshot state, Service service, ServiceTask task, Node node)
+    {
+        if (node.State != NodeState.Ready)
+            return $"its node {node.Name} is unreachable";
+
+        // The progress changes many times a second, and is shown by the task itself.
+        if (task.Observed.PullingSince is { } since)
+            return $"pulling {state.FindRevision(service.Id, task.Revision)?.Container.Image} on node {node.Name} since {since:HH:mm:ss} UTC";
+        return $"{task.State.Word()} on node {node.Name}{(task.Observed.Message is { Length: > 0 } message ? $": {message}" : "")}";
+    }
+}

@@ -1,0 +1,103 @@
+using Gantry.Manager.State;
+using Gantry.Model.Jobs;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile;
+
+/// <summary>
+/// Whether a service has what it needs to start: its ports and addresses, and dependencies that have reached the required condition.
+/// Pure.
+/// </summary>
+internal static class ServiceStartPrerequisiteCheck
+{
+    /// <returns>What it is waiting for, for people; null when it may start.</returns>
+    public static string? Waiting(Snapshot state, Service service)
+    {
+        if (service.PortProblem is { } problem)
+            return $"waiting for a port: {problem.TrimEnd('.')}";
+
+        foreach (var dependency in service.StartDependencies)
+        {
+            if (state.FindService(service.Stack, dependency.Service) is not { IsRemoved: false } other)
+            {
+                if (dependency.Required)
+                    return $"waiting for {dependency.Service}, which does not exist";
+                continue;
+            }
+
+            if (Lacking(state, service, other, dependency.Condition) is { } lacking)
+                return lacking;
+        }
+
+        return ReleaseHold.FindJob(state, service) is { } job ? Incomplete(state, job) : ExclusiveResourceHandover.Waiting(state, service);
+    }
+
+    /// <summary>Whether a task of the version before an update may start. The stack's jobs belong to the new one.</summary>
+    public static bool MayRefill(Snapshot state, Service previous) => previous.Spec.DependsOn.All(dependency =>
+        dependency.Condition == DependencyCondition.CompletedSuccessfully
+        || state.FindService(previous.Stack, dependency.Service) is not { IsRemoved: false } other
+        || Lacking(state, previous, other, dependency.Condition) is null);
+
+    private static string? Lacking(Snapshot state, Service service, Service other, DependencyCondition condition)
+    {
+        if (other.Spec.Mode.IsJob && condition == DependencyCondition.CompletedSuccessfully)
+            return other.WantedReplicas == 0 ? null : Incomplete(state, other);
+        var tasks = FindDecidingTasks(state, service, other, condition).ToList();
+        var wanted = other.Spec.Mode.IsGlobal ? Math.Max(1, tasks.Where(t => t.IsLive).DistinctBy(t => t.NodeId).Count()) : other.WantedReplicas;
+        if (wanted == 0)
+            return null;
+
+        var isEnough = condition switch
+        {
+            DependencyCondition.Started => tasks.Any(HasStarted),
+            DependencyCondition.Healthy => tasks.Count(t => t.IsInService) >= wanted,
+            DependencyCondition.CompletedSuccessfully => Completed(tasks) >= wanted,
+            DependencyCondition.Unrecognized => false,
+            _ => throw new ArgumentOutOfRangeException(nameof(condition), condition, "No such condition."),
+        };
+        return isEnough ? null : Words(state, other, tasks, condition);
+    }
+
+    // A version that has run already need not wait for the end of the other's update, which may be a canary of days.
+    private static IEnumerable<ServiceTask> FindDecidingTasks(Snapshot state, Service service, Service other, DependencyCondition condition) =>
+        condition != DependencyCondition.CompletedSuccessfully && (other.Rollout is not null || other.IsHalted) && HasRun(state, service)
+            ? state.TasksOf(other.Id).Where(t => t.IsLive)
+            : SlotTasks.CurrentTasks(state, other);
+
+    private static bool HasRun(Snapshot state, Service service) =>
+        service.Rollout is null && state.TasksOf(service.Id).Any(t => t.Revision == service.Revision && t.InServiceSince is not null);
+
+    private static string? Incomplete(Snapshot state, Service job) => JobRunQueries.Deciding(state, job) switch
+    {
+        { State: JobRunState.Succeeded } or { Trigger: JobTrigger.Rollback } => null,
+        { Reason: { } reason } run => $"waiting for {job.Name} to complete: run {run.Number} is {run.State.ToString().ToLowerInvariant()} ({reason.TrimEnd('.')})",
+        { } run => $"waiting for {job.Name} to complete: run {run.Number} is {run.State.ToString().ToLowerInvariant()}",
+        null => $"waiting for {job.Name} to complete: it has not run yet",
+    };
+
+    // Having started is enough, however it ended; a container that could not be created or started has also ended, but
+    // never started. What ran before 'stack stop' does not count, here and below: its slot runs again.
+    private static bool HasStarted(ServiceTask task) =>
+        !task.IsStopRequested && (task.State is TaskState.Running or TaskState.Complete || task.Observed.StartedAt is not null);
+
+    private static int Completed(List<ServiceTask> tasks) =>
+        tasks.Where(t => t is { HasCompleted: true, IsStopRequested: false }).Select(t => t.Slot).Distinct().Count();
+
+    private static string Words(Snapshot state, Service other, List<ServiceTask> tasks, DependencyCondition condition)
+    {
+        var newest = tasks.MaxBy(t => t.CreatedAt);
+        var now = newest is null ? "has no task yet" : $"is {newest.State.Word()}";
+        if (newest is not null && NodeLossTracker.UnheardOn(state, newest) is { } silent)
+            now = $"was {newest.State.Word()} on node {silent.Name}, which is unreachable";
+        if (newest is { HasEnded: true })
+            now += $" ({newest.Observed.Reason.TrimEnd('.')})";
+        return condition switch
+        {
+            DependencyCondition.Healthy => $"waiting for {other.Name} to be healthy: it {now}",
+            DependencyCondition.CompletedSuccessfully => $"waiting for {other.Name} to complete: it {now}",
+            DependencyCondition.Started or DependencyCondition.Unrecognized => $"waiting for {other.Name} to start: it {now}",
+            _ => throw new ArgumentOutOfRangeException(nameof(condition), condition, "No such condition."),
+        };
+    }
+}

@@ -1,0 +1,234 @@
+using Gantry.Manager.Orchestration.Reconcile.Jobs;
+using Gantry.Manager.Orchestration.Reconcile.Moves;
+using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Services;
+
+/// <summary>Reconciles the tasks of one service with its spec, one safe step at a time. Idempotent.</summary>
+internal static class ServiceReconciler
+{
+    public static void Apply(ReconcileContext context, ServiceId id)
+    {
+        if (context.Tx.State.Find(id) is not { } service)
+            return;
+
+        LostTaskReconciler.Apply(context, service);
+        if (service.Spec.Mode.IsJob)
+        {
+            JobReconciler.Apply(context, service);
+            TaskHistoryPruner.ForgetRevisions(context, service);
+        }
+        else
+        {
+            Reconcile(context, service);
+        }
+
+        PreStartReconciler.Apply(context, service);
+        if (service.IsRemoved)
+            RemoveWhenEmpty(context, service);
+    }
+
+    private static void Reconcile(ReconcileContext context, Service service)
+    {
+        var present = SlotTasks.Of(context.Tx.State, service).ToDictionary(s => (s.Slot, s.Node));
+        var wanted = WantedSlots(context, service).Select(key => present.Remove(key, out var known) ? known : new SlotTasks(key.Slot, key.Node, [])).ToList();
+
+        // What is left is surplus. The highest slots go first: scaling 5 -> 3 must leave 1..3, the slots that a user's templates name.
+        foreach (var surplus in present.Values.OrderByDescending(s => s.Slot))
+        {
+            if (context.Tx.IsFull)
+                return;
+            StopAll(context, surplus);
+        }
+
+        var mayStart = ServiceStartPrerequisiteCheck.Waiting(context.Tx.State, service) is null;
+        var minimum = new Lazy<DisruptionBudget>(() => new DisruptionBudget(context.Tx.State, service));
+        var leaving = new TasksLeavingNode(context, service);
+        var slots = new List<SlotTasks>(wanted.Count);
+        var versions = SlotVersionSelector.Create(context, service, wanted, mayStart);
+        foreach (var (index, known) in wanted.Index())
+        {
+            if (context.Tx.IsFull)
+                return;
+            var slot = known;
+            if (SidecarReconciler.IsOne(service) && !SidecarReconciler.Follow(context, service, known, out slot))
+                continue;
+            slots.Add(versions?.Select(index, slot) is { } version and not SlotVersion.Current
+                ? KeepPrevious(context, service, slot, versions, version, minimum, leaving)
+                : Keep(context, service, slot, mayStart, minimum, leaving));
+        }
+
+        RolloutReconciler.Apply(context, service, slots, mayStart);
+
+        // A plan shows no history.
+        if (!context.IsPlan || service.IsRemoved)
+            TaskHistoryPruner.Apply(context, service);
+    }
+
+    private static IEnumerable<(int Slot, NodeId? Node)> WantedSlots(ReconcileContext context, Service service)
+    {
+        if (service.Spec.Mode != ServiceMode.Global)
+            return Enumerable.Range(1, service.WantedReplicas).Select(n => (n, (NodeId?)null));
+        return service.IsStopped || service.IsRemoved ? [] : context.NodesFor(service).Select(node => (0, (NodeId?)node));
+    }
+
+    private static void StopAll(ReconcileContext context, SlotTasks slot)
+    {
+        // Also those that have ended: how they ended no longer matters if the slot is needed again.
+        foreach (var task in slot.Tasks.Where(t => !t.IsStopRequested))
+            context.Stop(task);
+    }
+
+    private static SlotTasks Keep(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    {
+        if (Tend(context, service, slot, mayStart, leaving))
+            slot = slot.In(context, service.Id);
+        if (!SidecarReconciler.IsOne(service) && TaskMoveReconciler.Apply(context, service, slot, mayStart, minimum))
+            slot = slot.In(context, service.Id);
+        if (!SidecarReconciler.IsOne(service) && TaskDrainReconciler.Apply(context, service, slot, minimum, leaving))
+            slot = slot.In(context, service.Id);
+        return Fill(context, service, slot, mayStart) is { } made ? slot.With(made) : slot;
+    }
+
+    /// <summary>Keeps a task of the previous version in the slot, by that version's rules.</summary>
+    private static SlotTasks KeepPrevious(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        SlotVersionSelector versions,
+        SlotVersion version,
+        Lazy<DisruptionBudget> minimum,
+        TasksLeavingNode leaving)
+    {
+        var isShared = version is SlotVersion.Both or SlotVersion.Returning && StartFirstPolicy.StartsFirst(service);
+        if (slot.Current(service.Revision) is { } next)
+        {
+            if (leaving.IsOnDrained(next) || (version == SlotVersion.Returning && MayReturn(service, slot, next, minimum)))
+                context.Stop(next);
+            else if (!StopIfHarmful(context, next, leaving) && version == SlotVersion.Both)
+                StartIfWaiting(context, service, slot, next, leaving);
+        }
+
+        var isFree = isShared || slot.Tasks.Where(t => t.Revision == service.Revision).All(t => t.IsOver || t.Desired == DesiredTaskState.Ready);
+        var previous = slot with { Tasks = [.. slot.Tasks.Where(t => t.Revision != service.Revision)] };
+        Keep(context, versions.Previous, previous, versions.MayStartPrevious && isFree, minimum, leaving);
+        return slot.In(context, service.Id);
+    }
+
+    /// <summary>Whether a canary that has become surplus may make way for the previous version now.</summary>
+    private static bool MayReturn(Service service, SlotTasks slot, ServiceTask canary, Lazy<DisruptionBudget> minimum) =>
+        StartFirstPolicy.StartsFirst(service) ? slot.Old(service.Revision) is { IsInService: true } : minimum.Value.LetsStop(canary);
+
+    /// <summary>Stops unhealthy tasks, and starts waiting ones that may start.</summary>
+    private static bool Tend(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, TasksLeavingNode leaving)
+    {
+        var changed = false;
+        foreach (var known in slot.Tasks.Where(t => t.IsLive))
+        {
+            var task = Hasten(context, service, known);
+            changed |= task != known;
+            changed |= StopIfHarmful(context, task, leaving) || (mayStart && StartIfWaiting(context, service, slot, task, leaving));
+        }
+
+        return changed;
+    }
+
+    private static bool StopIfHarmful(ReconcileContext context, ServiceTask task, TasksLeavingNode leaving)
+    {
+        if (task is { Observed.Health: TaskHealth.Unhealthy, State: TaskState.Running })
+            context.SetDesired(task, DesiredTaskState.Shutdown);
+        else if (leaving.HasAddressOfAnother(task))
+            context.Stop(task);
+        else
+            return false;
+        return true;
+    }
+
+    private static bool StartIfWaiting(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
+    {
+        var waits = task.Desired == DesiredTaskState.Ready && task.Revision == service.Revision && (!slot.IsHeldBeside(task) || Relieves(context.Tx.State, service, slot, task, leaving));
+        if (waits)
+            context.SetDesired(task, DesiredTaskState.Running);
+        return waits;
+    }
+
+    private static ServiceTask Hasten(ReconcileContext context, Service service, ServiceTask task)
+    {
+        if (task.IsCrashLooping && RestartDecision.CrashLoopEndsAt(task) is { } end)
+            return EndCrashLoop(context, task, end);
+        if (!task.WantsNode || RestartDecision.Sooner(task, service.Spec.Restart, context.Now) is not { } sooner)
+            return task;
+        var next = task with { NotBefore = sooner };
+        context.Tx.Put(next);
+        return next;
+    }
+
+    private static ServiceTask EndCrashLoop(ReconcileContext context, ServiceTask task, DateTimeOffset end)
+    {
+        if (end > context.Now)
+        {
+            context.Schedule.Schedule(task.ServiceId, end);
+            return task;
+        }
+
+        var next = task with { IsCrashLooping = false };
+        context.Tx.Put(next);
+        context.RecordEvent(task, EventType.TaskCrashLoopOver, $"{task.Name} is stable again after {task.RestartCount} restarts.");
+        return next;
+    }
+
+    /// <summary>Whether all other tasks of the slot are about to leave, and may keep running until this one is in service.</summary>
+    private static bool Relieves(Snapshot state, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
+    {
+        var others = slot.Tasks.Where(t => t.Id != task.Id && !t.IsOver).ToList();
+        if (others.Count > 0 && StartFirstPolicy.StartsFirst(state, service, task) && others.TrueForAll(t => t.IsLive && t.Revision != task.Revision))
+            return true;
+        return StartFirstPolicy.IsSafe(service)
+            && others.TrueForAll(t => t.IsLive && t.Revision == task.Revision && t.NodeId != task.NodeId && (t.Move is not null || leaving.Contains(t)));
+    }
+
+    /// <returns>The new task; null when none is needed.</returns>
+    private static ServiceTask? Fill(ReconcileContext context, Service service, SlotTasks slot, bool mayStart)
+    {
+        if (slot.HasLive)
+            return null;
+
+        // While the process of its predecessor may still be running, the new task waits in state ready.
+        var desired = mayStart && slot.Tasks.All(t => t.IsOver) ? DesiredTaskState.Running : DesiredTaskState.Ready;
+        if (slot.Newest is not { } newest || newest.Revision != service.Revision)
+            return context.MakeTask(service, slot, desired);
+
+        // For a task that is still stopping, wait for how it ends.
+        if (!newest.IsOver)
+            return null;
+        return RestartDecision.Of(slot, service, context.Now) is RestartDecision.Restart restart
+            ? Restart(context, service, slot, desired, restart, newest)
+            : null;
+    }
+
+    private static ServiceTask Restart(ReconcileContext context, Service service, SlotTasks slot, DesiredTaskState desired, RestartDecision.Restart restart, ServiceTask last)
+    {
+        var task = context.MakeTask(service, slot, desired, restart.NotBefore, restart.RestartCount, restart.IsCrashLoop);
+        if (restart.BeginsCrashLoop)
+            context.RecordEvent(task, EventType.TaskCrashLoop, $"{task.Name} is in a crash loop: it was restarted {restart.RestartCount} times in a row. {last.Observed.Reason}");
+        return task;
+    }
+
+    private static void RemoveWhenEmpty(ReconcileContext context, Service service)
+    {
+        var tx = context.Tx;
+        if (tx.State.TasksOf(service.Id).Any())
+            return;
+        foreach (var run in tx.State.RunsOf(service.Id).ToList())
+            tx.Remove(run);
+        foreach (var revision in tx.State.RevisionsOf(service.Id).ToList())
+            tx.Remove(revision);
+        tx.Remove(service.Id);
+    }
+}

@@ -1,0 +1,94 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile;
+
+/// <summary>The tasks of one slot, oldest first.</summary>
+/// <param name="Slot">0 for a global service, where the node is the slot.</param>
+/// <param name="Node">Set for a global service alone.</param>
+internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTask> Tasks)
+{
+    /// <summary>The live task of the service's current revision.</summary>
+    public ServiceTask? Current(int revision) => Tasks.LastOrDefault(t => t.IsLive && t.Revision == revision);
+
+    /// <summary>The live task of an earlier revision.</summary>
+    public ServiceTask? Old(int revision) => Tasks.LastOrDefault(t => t.IsLive && t.Revision != revision);
+
+    public bool HasLive => Tasks.Any(t => t.IsLive);
+
+    /// <summary>Whether the process of another task of the slot may still be running.</summary>
+    public bool IsHeldBeside(ServiceTask task) => Tasks.Any(t => t.Id != task.Id && !t.IsOver);
+
+    /// <summary>
+    /// The task whose end decides what follows. Replacements that were stopped before they started do not count: their
+    /// predecessor kept the slot.
+    /// </summary>
+    public ServiceTask? Newest => Tasks.LastOrDefault(t => !HasStoodDown(t)) ?? (Tasks.Count > 0 ? Tasks[^1] : null);
+
+    /// <summary>
+    /// The tasks of the service's current revision, without those that ended before the service had another revision for a
+    /// while: a job that completed then runs again, and must be waited for again.
+    /// </summary>
+    public static IEnumerable<ServiceTask> CurrentTasks(Snapshot state, Service service) =>
+        Of(state, service).SelectMany(slot => slot.CurrentTasks(service.Revision));
+
+    private IEnumerable<ServiceTask> CurrentTasks(int revision)
+    {
+        var since = 0;
+        for (var at = 0; at < Tasks.Count; at++)
+        {
+            if (Tasks[at].Revision != revision && !HasStoodDown(Tasks[at]))
+                since = at + 1;
+        }
+
+        return Tasks.Where((task, at) => task.Revision == revision && (at >= since || task.IsLive));
+    }
+
+    private static bool HasStoodDown(ServiceTask task) =>
+        task is { State: TaskState.Shutdown, IsStopRequested: true, Observed.StartedAt: null, InServiceSince: null };
+
+    /// <summary>All slots of a service that have tasks, in order.</summary>
+    public static IReadOnlyList<SlotTasks> Of(Snapshot state, Service service) =>
+        service.Spec.Mode.IsGlobal
+            ? [.. state.TasksOf(service.Id).GroupBy(t => t.NodeId).OrderBy(g => g.Key).Select(g => new SlotTasks(0, g.Key, Ordered([.. g])))]
+            : BySlot(state.TasksOf(service.Id));
+
+    // The tasks are ordered by slot.
+    private static List<SlotTasks> BySlot(IEnumerable<ServiceTask> tasks)
+    {
+        var slots = new List<SlotTasks>();
+        var slot = new List<ServiceTask>(1);
+        foreach (var task in tasks)
+        {
+            if (slot.Count > 0 && slot[0].Slot != task.Slot)
+            {
+                slots.Add(new SlotTasks(slot[0].Slot, null, Ordered(slot)));
+                slot = new List<ServiceTask>(1);
+            }
+
+            slot.Add(task);
+        }
+
+        if (slot.Count > 0)
+            slots.Add(new SlotTasks(slot[0].Slot, null, Ordered(slot)));
+        return slots;
+    }
+
+    /// <summary>The current state of the same slot.</summary>
+    public SlotTasks In(ReconcileContext context, ServiceId service) => this with
+    {
+        Tasks = Ordered([.. Tasks.Select(t => t.Id).Union(context.Created.GetValueOrDefault((service, Slot, Node)) ?? []).Select(context.Tx.Find).OfType<ServiceTask>()]),
+    };
+
+    /// <param name="tasks">In any order.</param>
+    public static SlotTasks Ordered(int slot, NodeId? node, List<ServiceTask> tasks) => new(slot, node, Ordered(tasks));
+
+    /// <summary>The same slot including a task that was just created for it.</summary>
+    public SlotTasks With(ServiceTask made) => this with { Tasks = [.. Tasks, made] };
+
+    // Tasks of one commit have the same time: the later one has the higher revision or restart count.
+    private static List<ServiceTask> Ordered(List<ServiceTask> tasks) =>
+        tasks.Count < 2 ? tasks : [.. tasks.OrderBy(t => t.CreatedAt).ThenBy(t => t.Revision).ThenBy(t => t.RestartCount).ThenBy(t => t.Id)];
+}

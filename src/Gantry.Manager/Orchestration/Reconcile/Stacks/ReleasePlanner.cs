@@ -1,0 +1,140 @@
+using Gantry.Manager.Orchestration.Reconcile.Releases;
+using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Stacks;
+
+/// <summary>Records what a new stack revision changes, before any service is derived from it. Pure.</summary>
+internal static class ReleasePlanner
+{
+    /// <returns>The stack with the release of this revision.</returns>
+    public static Stack Begin(Snapshot state, Stack stack, StackRevision revision, DateTimeOffset now)
+    {
+        var present = state.ServicesOf(stack.Name).Where(s => s is { IsRemoved: false, OneOffOf: null }).ToList();
+        if (present.Count > 0 && stack.Release?.Failure is null && present.TrueForAll(s => IsRunningWell(state, s)))
+            stack = stack with { LastWorkingRevision = stack.AppliedRevision };
+
+        var hasWorked = stack.LastWorkingRevision is not null || HasSucceeded(state, stack);
+        var changes = FindChanges(state, stack, revision, present);
+        AddHolds(state, revision, changes, hasWorked);
+        var failing = present.Where(s => changes.Count > 0 && !changes.ContainsKey(s.Name) && IsFailing(state, s, now));
+        return stack with
+        {
+            Release = new StackRelease(revision.Number, revision.CreatedAt)
+            {
+                Services = changes,
+                CanRollBack = hasWorked && revision.RollbackTo is null,
+                Independent =
+                [
+                    .. revision.Services.Where(s => s.Release?.Rollback == RollbackScope.Service)
+                        .SelectMany(s => new[] { s.Name, PreDeployJob.GetName(s.Name) }),
+                ],
+                AlreadyFailing = [.. failing.Select(s => s.Name)],
+            },
+        };
+    }
+
+    private static bool HasSucceeded(Snapshot state, Stack stack) => state.DeploymentsOf(stack.Name).Any(d =>
+        d is { State: DeploymentState.Succeeded, Kind: DeploymentTrigger.Deploy } && d.CreatedAt >= stack.CreatedAt);
+
+    // A deployment that failed or was superseded may have converged afterwards.
+    private static bool IsRunningWell(Snapshot state, Service service)
+    {
+        if (service is not { Rollback: null, IsHalted: false, IsStopped: false } || RolloutProgressLimit.HasStepsLeft(service, service.Rollout))
+            return false;
+        if (service.Spec.Mode.IsJob)
+            return service.Spec.Cron is not null || service.WantedReplicas == 0 || JobRunQueries.IsDone(state, service);
+        var working = SlotTasks.CurrentTasks(state, service).Where(t => t.IsInService || t.HasCompleted);
+        return working.DistinctBy(t => t.Slot).Count() >= (service.Spec.Mode.IsGlobal ? 1 : service.WantedReplicas);
+    }
+
+    private static bool IsFailing(Snapshot state, Service service, DateTimeOffset now) => !service.Spec.Mode.IsJob
+        && (state.TasksOf(service.Id).Any(t => t is { IsLive: true, IsCrashLooping: true })
+            || RestartDecision.GivenUp(state, service, now) is not null);
+
+    private static SortedDictionary<string, ReleasedService> FindChanges(
+        Snapshot state, Stack stack, StackRevision revision, List<Service> present)
+    {
+        var changes = new SortedDictionary<string, ReleasedService>(StringComparer.Ordinal);
+        var left = present.ToDictionary(s => s.Name);
+        foreach (var spec in revision.Services)
+        {
+            if (!left.Remove(spec.Name, out var service))
+                changes[spec.Name] = new ReleasedService(Previous: null);
+            else if (!service.Overrides.IsEmpty || !HasSameSpec(service, spec))
+                changes[spec.Name] = Describe(state, service);
+        }
+
+        foreach (var service in left.Values.Where(_ => revision.Prune))
+            changes[service.Name] = Describe(state, service) with { IsRemoved = true };
+
+        var named = revision.Services.Select(s => s.Name).ToHashSet();
+        foreach (var (name, earlier) in FindUnfinished(state, stack))
+        {
+            var isRemoved = !named.Contains(name) && (revision.Prune || earlier.IsRemoved);
+            changes[name] = earlier with { IsRemoved = isRemoved, HeldBy = [] };
+        }
+
+        return changes;
+    }
+
+    private static bool HasSameSpec(Service service, ServiceSpec spec) =>
+        CanonicalJson.HashOf(service.FileSpec with { Container = service.Container })
+        == CanonicalJson.HashOf(spec with { Container = spec.Container with { Generation = service.Generation } });
+
+    private static ReleasedService Describe(Snapshot state, Service service)
+    {
+        var tasks = state.TasksOf(service.Id).Where(t => t.Revision == service.Revision).ToList();
+        return new ReleasedService(service.FileSpec with { Container = service.Container })
+        {
+            WasBroken = !service.Spec.Mode.IsJob && tasks.Count > 0 && !tasks.Exists(t => t.HasWorked),
+        };
+    }
+
+    // After a deploy during a release, the stack goes back to what ran before both: only that has proved itself.
+    private static IEnumerable<KeyValuePair<string, ReleasedService>> FindUnfinished(Snapshot state, Stack stack)
+    {
+        if (stack.Release is not { Failure: null, CanRollBack: true } earlier)
+            return [];
+        var isInterrupted = state.DeploymentsOf(stack.Name)
+            .LastOrDefault(d => d.Service is null && d.ToRevision == earlier.Revision)
+            is { State: DeploymentState.Running or DeploymentState.Superseded };
+        return earlier.Services.Where(change => state.FindService(stack.Name, change.Key) is var service
+            && service?.Rollback is null && (isInterrupted || service is { IsHalted: true }));
+    }
+
+    /// <param name="hasWorked">
+    /// False for a first deploy. Then a job holds back only the services with its image: Swarm files have no
+    /// <c>depends_on</c>, and the job would wait for a database that waits for the job.
+    /// </param>
+    private static void AddHolds(
+        Snapshot state, StackRevision revision, SortedDictionary<string, ReleasedService> changes, bool hasWorked)
+    {
+        var specs = revision.Services.ToDictionary(s => s.Name);
+        var jobs = revision.Services.Where(PreDeployJob.Matches)
+            .Select(job => (Job: job, Needs: DependencyFinder.FindAll(job.Name, name => specs.GetValueOrDefault(name))))
+            .OrderBy(job => job.Needs.Count).ToList();
+        var candidates = revision.Services
+            .Where(s => jobs.Count > 0 && changes.ContainsKey(s.Name) && !PreDeployJob.Matches(s))
+            .Where(s => HasTasksToStart(state, state.FindService(revision.Stack, s.Name), s)).ToList();
+
+        // A job also lets pass what earlier jobs depend on. Otherwise two jobs could hold each other's dependencies.
+        foreach (var (job, needs) in jobs)
+        {
+            candidates.RemoveAll(s => needs.Contains(s.Name));
+            foreach (var held in candidates.Where(s => hasWorked || s.Container.Image == job.Container.Image))
+                changes[held.Name] = changes[held.Name] with { HeldBy = [.. changes[held.Name].HeldBy, job.Name] };
+        }
+    }
+
+    private static bool HasTasksToStart(Snapshot state, Service? service, ServiceSpec spec) =>
+        service is not { IsRemoved: false, Rollout: null }
+        || CanonicalJson.HashOf(service.Container) != CanonicalJson.HashOf(spec.Container with { Generation = service.Generation })
+        || !state.TasksOf(service.Id).Any(t => t.Revision == service.Revision && t.InServiceSince is not null);
+}

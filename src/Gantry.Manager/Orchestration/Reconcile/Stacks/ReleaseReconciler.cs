@@ -1,0 +1,97 @@
+using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
+using Gantry.Manager.State;
+using Gantry.Model.Deployments;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Stacks;
+
+/// <summary>
+/// Follows the release of a stack: rolls the stack back when one of its services was rolled back, or a migration or an
+/// added service has failed. Deletes the record when every service has proved itself. Idempotent.
+/// </summary>
+internal static class ReleaseReconciler
+{
+    /// <summary>Begins or continues the rollback of the stack, if its release has failed.</summary>
+    public static void Apply(ReconcileContext context, string name)
+    {
+        if (context.Tx.State.FindStack(name) is not { IsRemoved: false, Release: { } release } stack
+            || stack.AppliedRevision != stack.Revision)
+        {
+            return;
+        }
+
+        if (release.Failure is not null)
+            StackRollback.Continue(context, stack, release);
+        else if (release.CanRollBack && FindFailure(context, stack, release) is { } failure)
+            StackRollback.Begin(context, stack, release, failure);
+    }
+
+    /// <summary>Deletes the record of a release that can no longer fail. Follows <see cref="Apply"/> in the same round.</summary>
+    public static void EndIfProven(Transaction tx, string name)
+    {
+        if (tx.State.FindStack(name) is { IsRemoved: false, Release: { Failure: null } release } stack
+            && stack.AppliedRevision == stack.Revision && HasEnded(tx.State, stack, release))
+        {
+            tx.Put(stack with { Release = null });
+        }
+    }
+
+    private static ReleaseFailure? FindFailure(ReconcileContext context, Stack stack, StackRelease release)
+    {
+        var state = context.Tx.State;
+        var services = state.ServicesOf(stack.Name)
+            .Where(s => !s.IsRemoved && !release.Independent.Contains(s.Name) && !release.AlreadyFailing.Contains(s.Name))
+            .ToList();
+        var awaited = OneTimeJobs.FindAwaited(services.Select(s => s.FileSpec));
+
+        // A failed migration comes first: it is the reason why the services that wait for it are rolled back.
+        var migrations = services.Where(s => !s.IsStopped && (awaited.Contains(s.Name) || PreDeployJob.Matches(s.FileSpec)))
+            .Select(s => (Service: s, Reason: FindJobFailure(context, s)));
+        var rolledBack = services.Select(s => (Service: s, Reason: s.Rollback is { IsRequested: false } own ? own.Reason : null));
+        return migrations.Concat(rolledBack).Concat(FindAddedFailures(context, stack, release, services))
+            .Where(failed => failed.Reason is not null && !WasChangedByHand(state, failed.Service, release))
+            .Select(failed => new ReleaseFailure(failed.Service.Name, failed.Reason!))
+            .FirstOrDefault();
+    }
+
+    // If the release changes nothing else, the added service stays, so that its logs can be read.
+    private static IEnumerable<(Service Service, string? Reason)> FindAddedFailures(
+        ReconcileContext context, Stack stack, StackRelease release, List<Service> services) =>
+        from deployment in context.Tx.State.DeploymentsOf(stack.Name)
+        where deployment is { Service: null, State: DeploymentState.Running } && deployment.ToRevision == release.Revision
+        where release.Services.Values.Any(change => change.Previous is not null)
+        from service in services
+        where release.Services.GetValueOrDefault(service.Name) is { Previous: null }
+        where service is { FailureAction: UpdateFailureAction.Rollback, Spec.Mode.IsJob: false }
+        select (service, FindStartFailure(context, service, deployment));
+
+    private static string? FindStartFailure(ReconcileContext context, Service service, Deployment deployment)
+    {
+        var tasks = SlotTasks.CurrentTasks(context.Tx.State, service).ToList();
+        var failed = DeploymentFailures.Find(context, service, deployment, tasks).ExceedsLimit(tasks)
+            ? tasks.Where(task => task.HasFailed).MaxBy(task => task.CreatedAt)
+            : RestartDecision.GivenUp(context.Tx.State, service, context.Now);
+        return failed is null ? null : context.FailureOf(failed);
+    }
+
+    private static string? FindJobFailure(ReconcileContext context, Service job)
+    {
+        var state = context.Tx.State;
+        if (!job.Spec.Mode.IsJob)
+            return RestartDecision.GivenUp(state, job, context.Now) is { } task ? context.FailureOf(task) : null;
+        return job.Spec.Cron is null && JobRunQueries.FindFinalFailure(state, job) is { } run ? run.Reason ?? $"{run.Name} failed." : null;
+    }
+
+    // What fails after 'service update' is that update, not the deploy before it.
+    private static bool WasChangedByHand(Snapshot state, Service service, StackRelease release) =>
+        state.DeploymentsOf(service.Stack).Any(d =>
+            d.Service == service.Name && d.Kind != DeploymentTrigger.Scale && d.CreatedAt > release.StartedAt);
+
+    private static bool HasEnded(Snapshot state, Stack stack, StackRelease release) =>
+        !state.DeploymentsOf(stack.Name).Any(d => d is { Service: null, State: DeploymentState.Running })
+        && state.ServicesOf(stack.Name).All(service => !release.Services.ContainsKey(service.Name)
+            || (service is { Rollout: null, IsHalted: false } && ReleaseHold.FindJob(state, service) is null));
+}

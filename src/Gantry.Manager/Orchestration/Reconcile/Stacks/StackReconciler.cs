@@ -1,0 +1,276 @@
+using Gantry.Manager.Orchestration.Reconcile.Releases;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Stacks;
+
+/// <summary>Derives services, networks and volumes from a stack's newest revision. Idempotent.</summary>
+internal static class StackReconciler
+{
+    private const int RevisionsKept = 10;
+
+    /// <returns>Services that were changed: they must be reconciled next.</returns>
+    public static IReadOnlyList<ServiceId> Apply(ReconcileContext context, string name)
+    {
+        if (context.Tx.State.FindStack(name) is not { } stack)
+            return [];
+        if (stack.IsRemoved)
+            return TakeDown(context, stack);
+        if (stack.Revision == stack.AppliedRevision || context.Tx.State.FindStackRevision(name, stack.Revision) is not { } revision)
+            return StopOrStart(context, stack);
+
+        if (stack.Release?.Revision != revision.Number)
+        {
+            stack = ReleasePlanner.Begin(context.Tx.State, stack, revision, context.Now);
+            context.Tx.Put(stack);
+        }
+
+        var touched = DeriveServices(context, stack, revision);
+        if (context.Tx.IsFull)
+            return touched;
+        DeriveNetworks(context.Tx, name, revision.Networks);
+        DeriveVolumes(context.Tx, name, revision.Volumes);
+        if (context.Tx.IsFull)
+            return touched;
+        context.Tx.Put(stack with { AppliedRevision = stack.Revision });
+        foreach (var old in context.Tx.State.RevisionsOf(name).SkipLast(RevisionsKept).ToList())
+            context.Tx.Remove(old);
+        return touched;
+    }
+
+    private static List<ServiceId> StopOrStart(ReconcileContext context, Stack stack)
+    {
+        var touched = new List<ServiceId>();
+        var changing = context.Tx.State.ServicesOf(stack.Name).Where(s => s.IsStopped != stack.IsStopped && !s.IsRemoved).ToList();
+        foreach (var service in stack.IsStopped ? NextToStop(context.Tx.State, stack, changing) : changing)
+        {
+            if (context.Tx.IsFull)
+                return touched;
+            context.Tx.Put(service with { IsStopped = stack.IsStopped, UpdatedAt = context.Now });
+            touched.Add(service.Id);
+        }
+
+        return touched;
+    }
+
+    /// <summary>
+    /// Those that no running service depends on, as Docker Compose stops them: an application may need its database to shut down. Tasks
+    /// on nodes that cannot report their end hold up nothing.
+    /// </summary>
+    /// <param name="left">The services of the stack that were not told to stop yet.</param>
+    private static List<Service> NextToStop(Snapshot state, Stack stack, List<Service> left)
+    {
+        if (left.Count == 0)
+            return left;
+        var running = state.ServicesOf(stack.Name)
+            .Where(s => s.FileSpec.DependsOn.Count > 0 && state.TasksOf(s.Id).Any(t => t is { State: TaskState.Running, IsOver: false, NodeId: { } node } && state.Find(node) is { State: NodeState.Ready }))
+            .ToList();
+
+        // Also by way of one that does not run, such as a finished migration.
+        HashSet<string> needed = [];
+        for (var users = running; users.Count > 0;)
+            users = [.. users.SelectMany(s => s.FileSpec.DependsOn).Where(d => needed.Add(d.Service)).Select(d => state.FindService(stack.Name, d.Service)).OfType<Service>()];
+        var next = left.FindAll(s => !needed.Contains(s.Name));
+
+        // After the rollback of one service, two may depend on each other.
+        return next.Count == 0 && running.TrueForAll(left.Contains) ? left : next;
+    }
+
+    private static List<ServiceId> DeriveServices(ReconcileContext context, Stack stack, StackRevision revision)
+    {
+        var touched = new List<ServiceId>();
+        var awaited = OneTimeJobs.FindAwaited(revision.Services);
+        foreach (var spec in revision.Services)
+        {
+            if (context.Tx.IsFull)
+                return touched;
+            touched.Add(revision.RollbackTo is null
+                ? DeriveService(context, stack, spec, revision.CreatedAt).Id
+                : RollBackService(context, stack, spec, revision, OneTimeJobs.Contains(spec, awaited)));
+        }
+
+        if (!revision.Prune)
+            return touched;
+        var named = revision.Services.Select(s => s.Name).ToHashSet();
+        foreach (var gone in context.Tx.State.ServicesOf(stack.Name).Where(s => !named.Contains(s.Name) && s is { IsRemoved: false, OneOffOf: null }).ToList())
+        {
+            if (context.Tx.IsFull)
+                return touched;
+            context.Tx.Put(gone with { IsRemoved = true, UpdatedAt = context.Now });
+            touched.Add(gone.Id);
+        }
+
+        return touched;
+    }
+
+    /// <summary>Derives a service for <c>stack rollback</c>: its update is a rollback, and its one-time work is skipped.</summary>
+    private static ServiceId RollBackService(ReconcileContext context, Stack stack, ServiceSpec spec, StackRevision revision, bool isOneTime)
+    {
+        var before = context.Tx.State.FindService(stack.Name, spec.Name);
+        if (before?.Rollback is { IsOfStack: true, IsRequested: true } done && done.At == revision.CreatedAt)
+            return before.Id;
+
+        var service = DeriveService(context, stack, spec, revision.CreatedAt);
+        if (before is not null && !spec.Mode.IsJob && !isOneTime)
+        {
+            var rollback = new RecordedRollback(service.Revision, $"{revision.CreatedBy} rolled the stack back.", revision.CreatedAt)
+            {
+                IsRequested = true,
+                IsOfStack = true,
+                AwaitsJobs = revision.RunsJobs,
+            };
+            context.Tx.Put(service with { Rollback = rollback, Rollout = before.CreateRolloutBackTo(service.Revision, context.Now) });
+        }
+
+        if (isOneTime)
+            OneTimeJobSkipper.Restore(context, service, revision.RunsJobs, isChanged: before?.Revision != service.Revision);
+        return service.Id;
+    }
+
+    /// <summary>Creates the service, or gives it this spec.</summary>
+    /// <param name="deployedAt">
+    /// Not the current time: a stack that needs several transactions runs this for all services in each of them, and a
+    /// service that is done must not change again.
+    /// </param>
+    public static Service DeriveService(ReconcileContext context, Stack stack, ServiceSpec spec, DateTimeOffset deployedAt)
+    {
+        var tx = context.Tx;
+        if (tx.State.FindService(stack.Name, spec.Name) is not { } service)
+        {
+            service = new Service(context.Ids.NextService(), stack.Name, spec, ServiceOverrides.None, Revision: 0, context.Now, context.Now);
+            tx.AddEvent(new ClusterEvent(context.Now, EventType.ServiceCreated, $"Service {service.FullName} was created.") { Stack = stack.Name, Service = spec.Name });
+        }
+
+        // A deploy is a fresh start: it applies the file's values, starts stopped services and retries halted updates.
+        return tx.PutRevised(
+            service with
+            {
+                FileSpec = spec,
+                Overrides = ServiceOverrides.None,
+                IsStopped = stack.IsStopped,
+                IsRemoved = false,
+                HaltedRevision = null,
+                HaltReason = null,
+                Rollback = null,
+                UpdatedAt = deployedAt,
+                AffinityChangedAt = service.Revision > 0 && !HasSameNeighbours(service.FileSpec.Placement, spec.Placement) ? deployedAt : service.AffinityChangedAt,
+            },
+            context.Now);
+    }
+
+    private static bool HasSameNeighbours(Placement before, Placement after) =>
+        before.Affinities.SequenceEqual(after.Affinities) && before.AntiAffinities.SequenceEqual(after.AntiAffinities);
+
+    private static void DeriveNetworks(Transaction tx, string stack, IReadOnlyList<NetworkSpec> specs)
+    {
+        foreach (var spec in specs.TakeWhile(_ => !tx.IsFull))
+            DeriveNetwork(tx, stack, spec);
+
+        var named = specs.Select(s => s.Name).ToHashSet();
+        foreach (var gone in tx.State.NetworksOf(stack).Where(n => !named.Contains(n.Name)).ToList().TakeWhile(_ => !tx.IsFull))
+            tx.Put(gone with { IsRemoved = true });
+    }
+
+    /// <summary>Creates the network, or gives it this spec.</summary>
+    public static void DeriveNetwork(Transaction tx, string stack, NetworkSpec spec)
+    {
+        var known = tx.State.FindNetwork(spec.Name);
+
+        // A network of another stack that this one shares keeps its owner's spec.
+        if (spec.External && known is { Stack: { } owner } && owner != stack)
+            return;
+        var network = new Network(spec.External ? null : stack, spec, new Dictionary<NodeId, string>());
+        tx.Put(known is null ? network : WithAddressesOf(known, network));
+    }
+
+    private static Network WithAddressesOf(Network known, Network network) => network with
+    {
+        Subnets = known.Subnets,
+        Blocks = network.Spec.HasOneSubnet ? known.Blocks : network.Blocks,
+        Ipv6Blocks = network.Spec.EnableIpv6 && network.Spec.Ipv6Subnet == known.Spec.Ipv6Subnet ? known.Ipv6Blocks : network.Ipv6Blocks,
+    };
+
+    private static void DeriveVolumes(Transaction tx, string stack, IReadOnlyList<VolumeSpec> specs)
+    {
+        foreach (var spec in specs.TakeWhile(_ => !tx.IsFull))
+        {
+            var known = tx.State.FindVolume(spec.Name);
+
+            // As for networks: whoever shares a volume does not become its owner, nor take it from them.
+            if (spec.External && known is { Stack: { } owner } && owner != stack)
+                continue;
+            tx.Put((known ?? new Volume(null, spec, [])) with { Stack = spec.External ? null : stack, Spec = spec, IsRemoved = false });
+        }
+    }
+
+    private static List<ServiceId> TakeDown(ReconcileContext context, Stack stack)
+    {
+        var tx = context.Tx;
+        var services = tx.State.ServicesOf(stack.Name).ToList();
+        foreach (var service in NextToStop(tx.State, stack, services.FindAll(s => !s.IsRemoved)).TakeWhile(_ => !tx.IsFull))
+            tx.Put(service with { IsRemoved = true, UpdatedAt = context.Now });
+        if (services.Count > 0)
+            return [.. services.Select(s => s.Id)];
+
+        foreach (var network in tx.State.NetworksOf(stack.Name).Where(n => !n.IsRemoved).ToList().TakeWhile(_ => !tx.IsFull))
+            tx.Put(network with { IsRemoved = true });
+        ForgetUnusedNetworks(tx);
+        if (!RemoveVolumes(tx, stack) || tx.IsFull)
+            return [];
+        foreach (var revision in tx.State.RevisionsOf(stack.Name).ToList())
+            tx.Remove(revision);
+        foreach (var secret in tx.State.Secrets.Where(s => s.Stack == stack.Name).ToList())
+            tx.Remove(secret);
+        tx.Remove(stack);
+        tx.AddEvent(new ClusterEvent(context.Now, EventType.StackRemoved, $"Stack {stack.Name} was removed.") { Stack = stack.Name });
+        return [];
+    }
+
+    /// <summary>
+    /// Deletes the networks that a file no longer has, and what is known of external ones, once no service and no container uses
+    /// them: other stacks may share a network with its owner, and outlive it.
+    /// </summary>
+    public static void ForgetUnusedNetworks(Transaction tx)
+    {
+        var ended = tx.State.Networks.Where(n => n.IsRemoved || n.Stack is null).ToList();
+        if (ended.Count == 0)
+            return;
+        var used = UsedNetworks(tx.State);
+        foreach (var network in ended.Where(n => !used.Contains(n.Name)).TakeWhile(_ => !tx.IsFull))
+            tx.Remove(network);
+    }
+
+    private static HashSet<string> UsedNetworks(Snapshot state)
+    {
+        var running = from service in state.Services
+                      from number in state.TasksOf(service.Id).Where(t => !t.Observed.IsContainerGone).Select(t => t.Revision).Distinct()
+                      select state.FindRevision(service.Id, number)?.Container;
+        return [.. running.OfType<ContainerSpec>().Concat(state.Services.Select(s => s.Container)).SelectMany(c => c.Networks).Select(n => n.Network)];
+    }
+
+    /// <returns>False while a node still has to remove a volume.</returns>
+    private static bool RemoveVolumes(Transaction tx, Stack stack)
+    {
+        var volumes = tx.State.VolumesOf(stack.Name).ToList();
+        if (!stack.RemovesVolumes)
+        {
+            // The data stays on its node; a stack of the same name finds it again by name.
+            foreach (var volume in volumes.TakeWhile(_ => !tx.IsFull))
+                tx.Remove(volume);
+            return true;
+        }
+
+        foreach (var volume in volumes.Where(v => v.Nodes.Count == 0).TakeWhile(_ => !tx.IsFull))
+            tx.Remove(volume);
+        foreach (var volume in volumes.Where(v => v.Nodes.Count > 0 && !v.IsRemoved).TakeWhile(_ => !tx.IsFull))
+            tx.Put(volume with { IsRemoved = true });
+        return volumes.All(v => v.Nodes.Count == 0);
+    }
+}

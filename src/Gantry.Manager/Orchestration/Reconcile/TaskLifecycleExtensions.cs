@@ -1,0 +1,87 @@
+using Gantry.Model.Events;
+using Gantry.Model.Jobs;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Reconcile;
+
+/// <summary>Creates and stops tasks, and tells what happens to them.</summary>
+internal static class TaskLifecycleExtensions
+{
+    extension(ReconcileContext context)
+    {
+        /// <param name="notBefore">See <see cref="ServiceTask.NotBefore"/>, as with the others.</param>
+        /// <param name="run">The run of a job, which keeps its revision when the service gets a new one.</param>
+        public ServiceTask MakeTask(
+            Service service, SlotTasks slot, DesiredTaskState desired, DateTimeOffset? notBefore = null, int restartCount = 0, bool isCrashLooping = false, JobRun? run = null)
+        {
+            var host = SidecarReconciler.HostOf(context, service, slot);
+            var task = new ServiceTask(
+                context.Ids.NextTask(),
+                service.Id,
+                service.Stack,
+                service.Name,
+                slot.Slot,
+                run?.Revision ?? service.Revision,
+                slot.Node ?? host?.NodeId,
+                desired,
+                new ObservedTaskStatus(TaskState.Pending, context.Now, TaskStatusMessages.NoNodeYet),
+                context.Now)
+            {
+                Reservation = ((run is null ? null : context.Tx.FindRevision(service.Id, run.Revision)?.Container) ?? service.Container).Reservation,
+                HostTask = host?.Id,
+                NotBefore = notBefore,
+                RestartCount = restartCount,
+                IsCrashLooping = isCrashLooping,
+                Run = run?.Number,
+            };
+            context.Tx.Put(task);
+            var slotKey = (service.Id, slot.Slot, slot.Node);
+            if (!context.Created.TryGetValue(slotKey, out var created))
+                context.Created[slotKey] = created = [];
+            created.Add(task.Id);
+            return task;
+        }
+
+        /// <summary>Stops a task for another reason than its health.</summary>
+        public void Stop(ServiceTask task)
+        {
+            if (!task.IsStopRequested)
+                context.Put(task with { IsStopRequested = true }, task.Desired < DesiredTaskState.Shutdown ? DesiredTaskState.Shutdown : task.Desired);
+        }
+
+        public void SetDesired(ServiceTask task, DesiredTaskState desired)
+        {
+            if (task.Desired < desired)
+                context.Put(task, desired);
+        }
+
+        /// <summary>Which task failed, where and why, for people. With a single node, the place goes without saying.</summary>
+        public string FailureOf(ServiceTask task)
+        {
+            var state = context.Tx.State;
+            var place = state.Nodes.Skip(1).Any() && task.NodeId is { } id && state.Find(id) is { } node ? $" on node {node.Name}" : "";
+            return task.HasCompleted ? $"{task.Name} ended{place} instead of running on." : $"{task.Name} failed{place}: {task.Observed.Reason}";
+        }
+
+        public void RecordEvent(ServiceTask task, string type, string message) =>
+            context.Tx.AddEvent(new ClusterEvent(context.Now, type, message) { Stack = task.Stack, Service = task.Service, TaskId = task.Id, NodeId = task.NodeId });
+
+        private void Put(ServiceTask task, DesiredTaskState desired)
+        {
+            var next = task with { Desired = desired };
+
+            // No worker knows the task: there is nothing to stop, and nobody else to report it.
+            if (desired >= DesiredTaskState.Shutdown && task.State < TaskState.Assigned)
+            {
+                next = next with
+                {
+                    Observed = new ObservedTaskStatus(TaskState.Shutdown, context.Now, "Stopped before it was assigned to a node.") { IsContainerGone = true },
+                    EndedAt = context.Now,
+                };
+            }
+
+            context.Tx.Put(next);
+        }
+    }
+}

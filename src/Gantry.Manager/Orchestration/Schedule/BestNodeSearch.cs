@@ -1,0 +1,159 @@
+using Gantry.Manager.Orchestration.Schedule.Scoring;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>
+/// Finds the best node for one slot after the other, for any strategy. Evaluates every node of the request's class
+/// once, then takes log n steps per slot. All searches share one set of buffers, so only one may be in use at a time.
+/// </summary>
+internal sealed class BestNodeSearch
+{
+    private readonly SchedulingCycle _set;
+    private readonly PreparedPlacementRequest _query;
+    private readonly EquivalentNodeGroups _groups;
+    private readonly TieBreakOrder[] _leaves;
+    private readonly int[] _branchTasks;
+
+    public BestNodeSearch(SchedulingCycle set, PreparedPlacementRequest query)
+    {
+        _set = set;
+        _query = query;
+        _groups = new EquivalentNodeGroups(set, query.SpreadMap, query.Preferences);
+        _leaves = LeavesOf(query.Strategy == SchedulingStrategy.RoundRobin ? query.Class.ByName : query.Class.ByRing);
+        _branchTasks = new int[query.SpreadMap.BranchCount];
+        for (var i = 0; i < query.Tally.Count; i++)
+            CountBranches(query.Tally[i].Node, query.Tally[i].Tasks);
+        EvaluateAll();
+    }
+
+    /// <param name="start">The ring position from which ties are broken.</param>
+    /// <returns>-1 when no node fits.</returns>
+    public int Find(PendingTask slot, ulong start)
+    {
+        if (slot.Replaces.Count == 0)
+            return Best(start);
+
+        Suppose(slot, slot, -1);
+        var best = Best(start);
+        Suppose(slot, null, 1);
+        return best;
+    }
+
+    /// <param name="movesOthers">The placement also affects which tasks other nodes can take.</param>
+    public void Placed(int node, bool movesOthers)
+    {
+        CountBranches(node, 1);
+        if (movesOthers)
+            EvaluateAll();
+        else
+            Evaluate(node, null);
+    }
+
+    private TieBreakOrder[] LeavesOf(TieBreakOrder members)
+    {
+        if (_groups.Count == 1)
+        {
+            for (var place = 0; place < members.Nodes.Length; place++)
+                _set.Scratch.PlaceOf[members.Nodes[place]] = place;
+            return [members];
+        }
+
+        var nodes = new List<int>[_groups.Count];
+        var places = new List<ulong>[_groups.Count];
+        for (var leaf = 0; leaf < nodes.Length; leaf++)
+            (nodes[leaf], places[leaf]) = ([], []);
+        for (var i = 0; i < members.Nodes.Length; i++)
+        {
+            var leaf = _groups.Of(members.Nodes[i]);
+            _set.Scratch.PlaceOf[members.Nodes[i]] = nodes[leaf].Count;
+            nodes[leaf].Add(members.Nodes[i]);
+            places[leaf].Add(members.Places[i]);
+        }
+
+        return [.. nodes.Zip(places, (leaf, at) => new TieBreakOrder([.. leaf], [.. at]))];
+    }
+
+    private void EvaluateAll()
+    {
+        for (var leaf = 0; leaf < _leaves.Length; leaf++)
+        {
+            var tree = _set.Scratch.TreeAt(leaf);
+            var nodes = _leaves[leaf].Nodes;
+            tree.Reset(nodes.Length);
+            for (var place = 0; place < nodes.Length; place++)
+                tree.SetLeaf(place, KeyOf(nodes[place], null));
+            tree.Build();
+        }
+    }
+
+    private void Evaluate(int node, PendingTask? slot)
+    {
+        if (_query.Class.Has(node))
+            _set.Scratch.TreeAt(_groups.Of(node)).Update(_set.Scratch.PlaceOf[node], KeyOf(node, slot));
+    }
+
+    private ulong KeyOf(int node, PendingTask? slot)
+    {
+        var candidate = _query.CandidateAt(node, slot);
+        return _query.Admits(candidate) ? NodeSortKey.Of(candidate) : TournamentTree.None;
+    }
+
+    /// <summary>Re-evaluates the nodes of the replaced tasks from the perspective of <paramref name="seenBy"/>.</summary>
+    private void Suppose(PendingTask slot, PendingTask? seenBy, int sign)
+    {
+        foreach (var task in slot.Replaces)
+        {
+            var node = _set.IndexOf(task.Node);
+            if (node < 0)
+                continue;
+            Evaluate(node, seenBy);
+            if (_query.Counts(task))
+                CountBranches(node, sign);
+        }
+    }
+
+    private void CountBranches(int node, int tasks)
+    {
+        foreach (var branch in _query.SpreadMap.PathOf(_query.SpreadMap.LeafOf(node)))
+            _branchTasks[branch] += tasks;
+    }
+
+    private int Best(ulong start)
+    {
+        var best = -1;
+        for (var leaf = 0; leaf < _leaves.Length; leaf++)
+        {
+            if (_set.Scratch.TreeAt(leaf).Least != TournamentTree.None && (best < 0 || Precedes(leaf, best, start)))
+                best = leaf;
+        }
+
+        return best < 0 ? -1 : _leaves[best].Nodes[PlaceIn(best, start)];
+    }
+
+    private bool Precedes(int leaf, int other, ulong start)
+    {
+        var (key, otherKey) = (_set.Scratch.TreeAt(leaf).Least, _set.Scratch.TreeAt(other).Least);
+        if ((key & NodeSortKey.Troubled) != (otherKey & NodeSortKey.Troubled))
+            return key < otherKey;
+
+        var (path, otherPath) = (_groups.PathOf(leaf), _groups.PathOf(other));
+        for (var level = 0; level < path.Length; level++)
+        {
+            var (tasks, otherTasks) = (_branchTasks[path[level]], _branchTasks[otherPath[level]]);
+            if (tasks != otherTasks)
+                return tasks < otherTasks;
+        }
+
+        if (_groups.ScoreOf(leaf) != _groups.ScoreOf(other))
+            return _groups.ScoreOf(leaf) > _groups.ScoreOf(other);
+        if (key != otherKey)
+            return key < otherKey;
+        var place = _leaves[leaf].Places[PlaceIn(leaf, start)];
+        var otherPlace = _leaves[other].Places[PlaceIn(other, start)];
+        return TieBreaker.Distance(start, place) < TieBreaker.Distance(start, otherPlace);
+    }
+
+    private int PlaceIn(int leaf, ulong start) =>
+        _set.Scratch.TreeAt(leaf).FirstLeast(_leaves[leaf].FirstFrom(start));
+}

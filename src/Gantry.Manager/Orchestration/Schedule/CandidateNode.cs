@@ -1,0 +1,16 @@
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>A node evaluated for one slot; a null slot replaces nothing.</summary>
+/// <param name="Index">The node's ring position.</param>
+/// <param name="ServiceTasks">Without the tasks that the slot's new task replaces.</param>
+internal readonly record struct CandidateNode(
+    PreparedPlacementRequest Query,
+    PendingTask? Slot,
+    NodeAllocationState Load,
+    int Index,
+    FreedResources Vacated,
+    int ServiceTasks,
+    int Failures)
+{
+    public ResourceAmount Free => Load.Capacity - Load.Held + Vacated.Amount;
+}

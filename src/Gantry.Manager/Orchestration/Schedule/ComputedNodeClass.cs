@@ -1,0 +1,104 @@
+using Gantry.Manager.Orchestration.Schedule.Filters;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>
+/// The nodes that pass the filters which do not depend on placement: state, availability, platform and constraints.
+/// Cached, because thousands of services have the same few requirements.
+/// </summary>
+internal sealed class ComputedNodeClass
+{
+    private readonly SchedulingCycle _set;
+    private readonly bool[] _has;
+    private readonly TournamentTree _byLoad = new();
+    private int[]? _placeOf;
+    private TieBreakOrder? _byName;
+    private int _seen;
+
+    public ComputedNodeClass(SchedulingCycle set, Placement placement, bool admitsFlapping)
+    {
+        _set = set;
+        Wants = new LoadIndependentNodeRequirements(placement, admitsFlapping);
+        _has = [.. set.Nodes.Select(node => Wants.AdmittedBy(node.Node))];
+        ByRing = TieBreakOrder.ByRing(set, Enumerable.Range(0, _has.Length).Where(Has));
+    }
+
+    public LoadIndependentNodeRequirements Wants { get; }
+
+    public TieBreakOrder ByRing { get; }
+
+    public TieBreakOrder ByName => _byName ??= TieBreakOrder.ByName(_set, _set.ByName.Where(Has));
+
+    public int Count => ByRing.Nodes.Length;
+
+    /// <summary>
+    /// The members, at their positions in <see cref="ByRing"/>, with the key that they have for a service without tasks
+    /// there. Cached across groups; this call brings it up to date.
+    /// </summary>
+    public TournamentTree CatchUpByLoad()
+    {
+        var changes = _set.Changes;
+        if (_placeOf is null || changes.Count - _seen > Count)
+        {
+            FillByLoad();
+        }
+        else
+        {
+            for (var i = _seen; i < changes.Count; i++)
+            {
+                if (Has(changes[i]))
+                    _byLoad.Update(_placeOf[changes[i]], _set.LoadKeyOf(changes[i]));
+            }
+        }
+
+        _seen = changes.Count;
+        return _byLoad;
+    }
+
+    public bool Has(int node) => _has[node];
+
+    /// <summary>The position of a member in <see cref="ByRing"/>. Call <see cref="CatchUpByLoad"/> first.</summary>
+    public int PlaceOf(int node) => _placeOf![node]; // Created by the first CatchUpByLoad.
+
+    private void FillByLoad()
+    {
+        _placeOf ??= new int[_has.Length];
+        _byLoad.Reset(Count);
+        for (var place = 0; place < Count; place++)
+        {
+            _placeOf[ByRing.Nodes[place]] = place;
+            _byLoad.SetLeaf(place, _set.LoadKeyOf(ByRing.Nodes[place]));
+        }
+
+        _byLoad.Build();
+    }
+}
+
+/// <summary>Nodes in the order in which ties are broken: by ring position, or by name for round robin.</summary>
+/// <param name="Nodes">Ring positions.</param>
+/// <param name="Places">Ascending; the sort keys of <see cref="Nodes"/>.</param>
+internal sealed record TieBreakOrder(int[] Nodes, ulong[] Places)
+{
+    public static TieBreakOrder ByRing(SchedulingCycle set, IEnumerable<int> nodes) => Of(nodes, node => set.Nodes[node].RingPlace);
+
+    public static TieBreakOrder ByName(SchedulingCycle set, IEnumerable<int> nodes) =>
+        Of(nodes, node => (ulong)set.RankOf(node));
+
+    /// <returns>The first member at or after <paramref name="start"/>, wrapping around.</returns>
+    public int FirstFrom(ulong start)
+    {
+        var found = Array.BinarySearch(Places, start);
+        if (found < 0)
+            found = ~found;
+        while (found > 0 && found <= Places.Length && Places[found - 1] == start)
+            found--;
+        return found == Places.Length ? 0 : found;
+    }
+
+    private static TieBreakOrder Of(IEnumerable<int> nodes, Func<int, ulong> placeOf)
+    {
+        int[] members = [.. nodes];
+        return new TieBreakOrder(members, [.. members.Select(placeOf)]);
+    }
+}

@@ -1,0 +1,53 @@
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>An amount of a countable resource: GPUs, or a generic resource named by the node's operator.</summary>
+/// <param name="Count"><see cref="All"/> means every one that the node has, and at least one.</param>
+internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = false)
+{
+    public const long All = -1;
+
+    private const string Gpu = "gpu";
+    private const string GpuDriver = "nvidia";
+
+    /// <summary>For people.</summary>
+    public string Name => IsGpu ? Gpu : $"generic resource {Kind}";
+
+    /// <summary>
+    /// What each task of a service reserves. Only NVIDIA GPUs are counted: nodes do not report how many other devices
+    /// they have.
+    /// </summary>
+    public static IReadOnlyList<DiscreteResource> Of(ServiceSpec service, ContainerSpec container)
+    {
+        if (service.GenericResources.Count == 0 && container.Devices is null)
+            return [];
+        var gpus = (container.Devices?.Requests ?? [])
+            .Where(request => request.Capabilities.Contains(Gpu) && request.Driver is null or GpuDriver)
+            .Select(request => request.Ids.Count > 0 ? request.Ids.Count : request.Count)
+            .ToList();
+        var needs = service.GenericResources
+            .GroupBy(resource => resource.Kind)
+            .Select(alike => new DiscreteResource(alike.Key, alike.Sum(resource => resource.Value)))
+            .Where(need => need.Count > 0)
+            .ToList();
+        if (gpus.Count > 0)
+            needs.Add(new DiscreteResource(Gpu, gpus.Exists(count => count < 0) ? All : gpus.Sum(), IsGpu: true));
+        return needs;
+    }
+
+    /// <summary>Formats an amount: <c>2 GPUs</c>.</summary>
+    public string Words(long count) => IsGpu ? $"{count} {(count == 1 ? "GPU" : "GPUs")}" : $"{count} of {Kind}";
+
+    /// <summary>Describes how to make a node provide that many.</summary>
+    public string ToAdd(long count) =>
+        IsGpu ? $"add {Words(count)} with the NVIDIA driver" : $"add {Words(count)} to node-generic-resources in the Docker configuration";
+
+    /// <returns>Null when this node does not count them.</returns>
+    public long? CapacityOf(ReportedNodeProperties facts) => IsGpu ? facts.Gpus : facts.GenericResources[Kind];
+
+    public long AmountOn(ReportedNodeProperties facts) => Count == All ? Math.Max(1, CapacityOf(facts) ?? 1) : Count;
+
+    public bool IsAlike(DiscreteResource other) => Kind == other.Kind && IsGpu == other.IsGpu;
+}

@@ -1,0 +1,41 @@
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>
+/// Groups of nodes that differ only by their keys: nodes of the same innermost spread branch and, if the request has
+/// preferences, of the same preference score.
+/// </summary>
+internal sealed class EquivalentNodeGroups
+{
+    private readonly SpreadTree _map;
+    private readonly int[]? _leafOf;
+    private readonly List<(int Branch, int Score)> _leaves = [];
+
+    public EquivalentNodeGroups(SchedulingCycle set, SpreadTree map, PreferenceScores? preferences)
+    {
+        _map = map;
+        if (preferences is null)
+            return;
+        _leafOf = new int[set.Nodes.Length];
+        var known = new Dictionary<(int Branch, int Score), int>();
+        for (var node = 0; node < _leafOf.Length; node++)
+        {
+            var (branch, score) = (map.LeafOf(node), preferences[node]);
+            if (!known.TryGetValue((branch, score), out var leaf))
+            {
+                known[(branch, score)] = leaf = _leaves.Count;
+                _leaves.Add((branch, score));
+            }
+
+            _leafOf[node] = leaf;
+        }
+    }
+
+    public int Count => _leafOf is null ? _map.LeafCount : _leaves.Count;
+
+    public int Of(int node) => _leafOf is null ? _map.LeafOf(node) : _leafOf[node];
+
+    /// <returns>The leaf's spread branch on every level, outermost first.</returns>
+    public int[] PathOf(int leaf) => _map.PathOf(_leafOf is null ? leaf : _leaves[leaf].Branch);
+
+    public int ScoreOf(int leaf) => _leafOf is null ? 0 : _leaves[leaf].Score;
+}

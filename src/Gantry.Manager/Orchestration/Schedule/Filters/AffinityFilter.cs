@@ -1,0 +1,35 @@
+namespace Gantry.Manager.Orchestration.Schedule.Filters;
+
+/// <summary>Checks the services that must run on the node, and those that must not.</summary>
+internal static class AffinityFilter
+{
+    public static int RefusingFilters(in CandidateNode candidate)
+    {
+        var refusing = 0;
+        foreach (var (neighbour, _) in candidate.Query.Neighbourhood?.Broken(candidate.Index) ?? [])
+            refusing |= 1 << (int)FilterOf(neighbour);
+        return refusing;
+    }
+
+    public static IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> Refusals(CandidateNode candidate)
+    {
+        foreach (var (neighbour, tasks) in candidate.Query.Neighbourhood?.Broken(candidate.Index) ?? [])
+        {
+            var other = neighbour.Service;
+            yield return neighbour.Rule switch
+            {
+                AffinityKind.MustBe => (NodeFilterKind.Affinity, $"affinity: needs a task of {other}, has none", $"run a task of {other} there"),
+                AffinityKind.MustNotBeForIt => (
+                    NodeFilterKind.AntiAffinity,
+                    $"anti-affinity of {other}: has {tasks} of its tasks, which must not run with {candidate.Query.Service}",
+                    $"move {other} to another node"),
+                AffinityKind.MustNotBe => (NodeFilterKind.AntiAffinity, $"anti-affinity: must not run with {other}, has {tasks} of its tasks", $"move {other} to another node"),
+                AffinityKind.Weighs => throw new InvalidOperationException($"An optional affinity cannot exclude a node: {neighbour}."),
+                _ => throw new ArgumentOutOfRangeException(nameof(candidate), neighbour.Rule, "No such rule."),
+            };
+        }
+    }
+
+    private static NodeFilterKind FilterOf(ResolvedServiceAffinity neighbour) =>
+        neighbour.Rule == AffinityKind.MustBe ? NodeFilterKind.Affinity : NodeFilterKind.AntiAffinity;
+}

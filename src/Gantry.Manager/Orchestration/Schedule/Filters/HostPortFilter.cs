@@ -1,0 +1,42 @@
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Schedule.Filters;
+
+/// <summary>
+/// Checks ports published in host mode: each can be bound once per address and protocol, and "every address" conflicts
+/// with any address.
+/// </summary>
+internal static class HostPortFilter
+{
+    public static bool Passes(in CandidateNode candidate)
+    {
+        var ports = candidate.Query.HostPorts;
+        for (var i = 0; i < ports.Count; i++)
+        {
+            if (candidate.Load.HolderOf(ports[i], candidate.Slot) is not null)
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>One entry per port that is in use.</summary>
+    public static IEnumerable<(string Reason, string Change)> Refusals(CandidateNode candidate)
+    {
+        foreach (var port in candidate.Query.HostPorts)
+        {
+            if (candidate.Load.HolderOf(port, candidate.Slot) is not { } holder)
+                continue;
+
+            var wanted = $"{port.Published}/{port.Protocol} on {AddressOf(port)}";
+            var where = AddressOf(holder) == AddressOf(port) ? "" : $" on {AddressOf(holder)}";
+            yield return (
+                $"port {wanted} is in use by {holder.Holder}{where}",
+                $"free port {port.Published}/{port.Protocol}, in use by {holder.Holder}");
+        }
+    }
+
+    private static string AddressOf(PublishedPort port) => port.HostIp is null or "" ? "0.0.0.0" : port.HostIp;
+
+    private static string AddressOf(PortInUse port) => port.HostIp is null or "" ? "0.0.0.0" : port.HostIp;
+}

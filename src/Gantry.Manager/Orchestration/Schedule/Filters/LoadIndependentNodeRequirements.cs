@@ -1,0 +1,47 @@
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Schedule.Filters;
+
+/// <summary>The requirements of a service that do not depend on what else is placed on a node.</summary>
+/// <param name="admitsFlapping">Whether a node that is reachable again passes before it has been stable for long enough.</param>
+internal sealed class LoadIndependentNodeRequirements(Placement placement, bool admitsFlapping = false)
+{
+    private readonly string? _platform = placement.Platform;
+    private readonly List<(Constraint? Constraint, string Problem)> _constraints =
+        [.. placement.Constraints.Select(text => (Constraint.TryParse(text, out var problem), problem))];
+
+    public bool AdmittedBy(Node node) => RefusingFilters(node) == 0;
+
+    /// <summary>The filters that reject the node, as bits <c>1 &lt;&lt; filter</c>.</summary>
+    public int RefusingFilters(Node node)
+    {
+        var refusing = IsUsable(node) ? 0 : 1 << (int)NodeFilterKind.State;
+        if (node.Availability != NodeAvailability.Active)
+            refusing |= 1 << (int)NodeFilterKind.Availability;
+        if (!PlatformFilter.Passes(_platform, node))
+            refusing |= 1 << (int)NodeFilterKind.Platform;
+        if (_constraints.Any(wanted => wanted.Constraint?.IsMetBy(node) != true))
+            refusing |= 1 << (int)NodeFilterKind.Constraint;
+        return refusing;
+    }
+
+    public IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> Refusals(Node node)
+    {
+        if (!IsUsable(node))
+            yield return (NodeFilterKind.State, NodeStateFilter.StateReason(node), "bring the node back");
+        if (node.Availability != NodeAvailability.Active)
+            yield return (NodeFilterKind.Availability, NodeStateFilter.AvailabilityReason(node), NodeStateFilter.AvailabilityChange(node));
+        if (!PlatformFilter.Passes(_platform, node))
+            yield return (NodeFilterKind.Platform, PlatformFilter.Reason(_platform, node), $"use an image for {PlatformFilter.Of(node)}");
+        foreach (var (constraint, problem) in _constraints)
+        {
+            if (constraint is null)
+                yield return (NodeFilterKind.Constraint, problem, "correct the constraint");
+            else if (!constraint.IsMetBy(node))
+                yield return (NodeFilterKind.Constraint, constraint.ReasonFor(node), constraint.ChangeFor(node));
+        }
+    }
+
+    private bool IsUsable(Node node) => node.IsSteady || (admitsFlapping && node.State == NodeState.Ready);
+}

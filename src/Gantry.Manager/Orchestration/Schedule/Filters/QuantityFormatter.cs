@@ -1,0 +1,37 @@
+using System.Globalization;
+
+namespace Gantry.Manager.Orchestration.Schedule.Filters;
+
+/// <summary>
+/// Formats amounts for people. Free amounts are rounded down and required ones up, so that a message never shows two
+/// equal numbers.
+/// </summary>
+internal static class QuantityFormatter
+{
+    private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB"];
+
+    /// <summary>Rounded down to a tenth; negative amounts are shown as 0.</summary>
+    public static string Bytes(long bytes) => Bytes(Math.Max(0, bytes), decimal.Floor);
+
+    public static string BytesAtLeast(long bytes) => Bytes(bytes, decimal.Ceiling);
+
+    /// <summary>Rounded down to a thousandth of a core; negative amounts are shown as 0.</summary>
+    public static string Cores(long nanos) => Number(decimal.Floor(Math.Max(0, nanos) / 1_000_000m) / 1_000);
+
+    public static string CoresAtLeast(long nanos) => Number(decimal.Ceiling(nanos / 1_000_000m) / 1_000);
+
+    private static string Bytes(long bytes, Func<decimal, decimal> round)
+    {
+        var unit = 0;
+        var amount = (decimal)bytes;
+        while (amount >= 1024 && unit < Units.Length - 1)
+        {
+            amount /= 1024;
+            unit++;
+        }
+
+        return $"{Number(round(amount * 10) / 10)} {Units[unit]}";
+    }
+
+    private static string Number(decimal number) => number.ToString("0.###", CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,16 @@
+namespace Gantry.Manager.Orchestration.Schedule.Filters;
+
+/// <summary><c>max_replicas_per_node</c>.</summary>
+internal static class ReplicaLimitFilter
+{
+    public static bool Passes(in CandidateNode candidate) =>
+        candidate.Query.Request.Placement.MaxReplicasPerNode is var most
+        && (most <= 0 || candidate.ServiceTasks < most);
+
+    public static string Reason(in CandidateNode candidate) =>
+        $"max_replicas_per_node {candidate.Query.Request.Placement.MaxReplicasPerNode}: "
+        + $"has {candidate.ServiceTasks} of {candidate.Query.Service}";
+
+    public static string Change(in CandidateNode candidate) =>
+        $"raise max_replicas_per_node to {candidate.ServiceTasks + 1}";
+}

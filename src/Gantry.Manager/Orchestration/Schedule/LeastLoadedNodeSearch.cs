@@ -1,0 +1,78 @@
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>
+/// Finds the best node of a spread group without looking at all nodes, as long as most run no task of the service:
+/// those are ordered as in <see cref="ComputedNodeClass.CatchUpByLoad"/>, and any of them that fits precedes all other nodes.
+/// </summary>
+internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlacementRequest query)
+{
+    // This many rejections in a row mean that few nodes fit: then checking each node once is cheaper.
+    private const int MostRefusals = 32;
+
+    // A group search first checks every node; this one skips about one node per task at worst. Measured on 667 nodes,
+    // it is nearly twice as fast at 7 nodes per task, a fifth faster at 2 and no faster at 1.
+    private const int NodesPerTask = 2;
+
+    private readonly List<int> _setAside = [];
+    private int _refusals;
+
+    public static bool Suits(PreparedPlacementRequest query)
+    {
+        var tasks = query.Request.Slots.Count + query.Tally.Count;
+        return query.Strategy is SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized
+            && query.SpreadMap.LeafCount == 1
+            && query.Preferences is null
+            && tasks * NodesPerTask <= query.Class.Count
+            && query.Request.Slots.All(slot => slot.Replaces.Count == 0);
+    }
+
+    /// <returns>-1 when this search cannot decide: then use a <see cref="BestNodeSearch"/>.</returns>
+    public int Find(PendingTask slot, ulong start)
+    {
+        var byLoad = query.Class.CatchUpByLoad();
+        while (_refusals < MostRefusals && byLoad.Least != TournamentTree.None)
+        {
+            var place = byLoad.FirstLeast(query.Class.ByRing.FirstFrom(start));
+            var node = query.Class.ByRing.Nodes[place];
+            var (tasks, failures) = set.TallyAt(query.Tally, node);
+            if (tasks == 0 && failures == 0)
+            {
+                if (query.Admits(query.CandidateAt(node, slot)))
+                    return query.NodesWithImage.Length == 0 ? node : WithImage(byLoad, slot, start) ?? node;
+                _refusals++;
+            }
+
+            byLoad.Update(place, TournamentTree.None);
+            _setAside.Add(place);
+        }
+
+        return -1;
+    }
+
+    /// <returns>The first node clockwise that is as good as the best one and has the image; null when there is none.</returns>
+    private int? WithImage(TournamentTree byLoad, PendingTask slot, ulong start)
+    {
+        var homes = query.NodesWithImage;
+        var first = Math.Max(0, Array.FindIndex(homes, home => set.Nodes[home].RingPlace >= start));
+        for (var i = 0; i < homes.Length; i++)
+        {
+            var node = homes[(first + i) % homes.Length];
+            var isAsGood = query.Class.Has(node) && byLoad[query.Class.PlaceOf(node)] == byLoad.Least && set.TallyAt(query.Tally, node) is (0, 0);
+            if (isAsGood && query.Admits(query.CandidateAt(node, slot)))
+                return node;
+        }
+
+        return null;
+    }
+
+    /// <summary>Restores the tree for the next group.</summary>
+    public void Restore()
+    {
+        var byLoad = query.Class.CatchUpByLoad();
+        foreach (var place in _setAside)
+            byLoad.Update(place, set.LoadKeyOf(query.Class.ByRing.Nodes[place]));
+        _setAside.Clear();
+    }
+}

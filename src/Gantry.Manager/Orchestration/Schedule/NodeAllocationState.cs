@@ -1,0 +1,125 @@
+using Gantry.Manager.Orchestration.Schedule.Scoring;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>The load of a node while a cycle places tasks on it.</summary>
+internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
+{
+    private readonly AllocatedNodeResources _holdings = new(view.Node.Id, ResourceAmount.Of(view.Held, view.HeldDiskBytes));
+    private List<PortInUse>? _ports;
+    private AllocatedDiscreteResources? _counted;
+
+    public Node Node { get; } = view.Node;
+
+    public ulong RingPlace => ringPlace;
+
+    public ResourceAmount Capacity { get; } = new(
+        view.Node.Facts.Cpus * ResourceAmount.NanosPerCore,
+        view.Node.Facts.MemoryBytes,
+        view.Node.Facts.DiskBytes);
+
+    public ResourceAmount Held => _holdings.Held;
+
+    // Few tasks ask for a port: ports in use are only read when needed.
+    private List<PortInUse> Ports => _ports ??= [.. view.HostPorts];
+
+    public AllocatedDiscreteResources Counted => _counted ??= new AllocatedDiscreteResources(Node, view.Counted);
+
+    public int Tasks { get; private set; } = view.Tasks;
+
+    /// <summary>CPU reserved by tasks placed in this cycle, which measured usage cannot include yet.</summary>
+    public long CpuNanosPlaced { get; private set; }
+
+    /// <summary>Discards the placements of the last cycle and sets the resources currently held.</summary>
+    /// <returns>Whether the load differs from before.</returns>
+    public bool BeginAgain(ResourceAmount held, int tasks)
+    {
+        var isOther = held != Held || tasks != Tasks;
+        _holdings.BeginAgain(held);
+        (_ports, _counted, Tasks, CpuNanosPlaced) = (null, null, tasks, 0);
+        return isOther;
+    }
+
+    /// <summary>The resources that the node regains from the tasks that the slot's new task replaces.</summary>
+    public FreedResources VacatedFor(PreparedPlacementRequest query, PendingTask? slot)
+    {
+        if (slot is null || slot.Replaces.Count == 0)
+            return default;
+
+        var tasks = 0;
+        var live = 0;
+        foreach (var task in slot.Replaces)
+        {
+            if (task.Node != Node.Id)
+                continue;
+            tasks++;
+            live += query.Counts(task) ? 1 : 0;
+        }
+
+        return tasks == 0 ? default : new FreedResources(_holdings.CreditOf(slot.Replaces), tasks, live);
+    }
+
+    public bool Fits(ResourceAmount need, ResourceAmount credit)
+    {
+        var free = Capacity - Held + credit;
+        return (need.CpuNanos <= free.CpuNanos || need.CpuNanos == 0)
+            && (need.MemoryBytes <= free.MemoryBytes || need.MemoryBytes == 0)
+            && (need.DiskBytes <= free.DiskBytes || need.DiskBytes == 0 || Capacity.DiskBytes == 0);
+    }
+
+    /// <returns>
+    /// What holds the port that <paramref name="wanted"/> needs; null when the port is free, or its holder is being
+    /// replaced.
+    /// </returns>
+    public PortInUse? HolderOf(PublishedPort wanted, PendingTask? slot)
+    {
+        foreach (var port in Ports)
+        {
+            if (port.ConflictsWith(wanted) && !IsReplaced(port.Task, slot))
+                return port;
+        }
+
+        return null;
+    }
+
+    public int Share(ResourceAmount credit) => ReservedShare.Of(Held - credit, Capacity);
+
+    public void Assign(PreparedPlacementRequest query, PendingTask slot)
+    {
+        var beyond = _holdings.Add(query.Need, slot.Replaces);
+        CpuNanosPlaced += beyond.CpuNanos;
+        Tasks++;
+        for (var i = 0; i < query.Request.Counted.Count; i++)
+            Counted.Add(query.Request.Counted[i], slot.Replaces);
+        for (var i = 0; i < query.HostPorts.Count; i++)
+        {
+            var port = query.HostPorts[i];
+            var name = slot.Slot > 0 ? $"{query.Service}.{slot.Slot}" : $"{query.Service}.{Node.Id}";
+            Ports.Add(new PortInUse(port.HostIp, port.Published, port.Protocol, name, slot.Task));
+        }
+    }
+
+    private static bool IsReplaced(TaskId? holder, PendingTask? slot) =>
+        slot is not null && holder is { } task && slot.Replaces.Any(replaced => replaced.Id == task);
+}
+
+/// <summary>The resources that a node regains from tasks that end before the new one starts.</summary>
+/// <param name="LiveTasks">How many of these tasks are included in the service's count.</param>
+internal readonly record struct FreedResources(ResourceAmount Amount, int Tasks, int LiveTasks);
+
+/// <summary>A port of a node that is in use.</summary>
+/// <param name="HostIp">Null is every address.</param>
+/// <param name="Holder">For people: a task's name, or a description of the foreign process.</param>
+/// <param name="Task">Null for a port held by a foreign process: it counts as in use until the worker reports otherwise.</param>
+internal sealed record PortInUse(string? HostIp, int Port, string Protocol, string Holder, TaskId? Task = null)
+{
+    public bool ConflictsWith(PublishedPort wanted) =>
+        Port == wanted.Published
+        && string.Equals(Protocol, wanted.Protocol, StringComparison.OrdinalIgnoreCase)
+        && (IsEveryAddress(HostIp) || IsEveryAddress(wanted.HostIp) || HostIp == wanted.HostIp);
+
+    public static bool IsEveryAddress(string? hostIp) => hostIp is null or "" or "0.0.0.0" or "::";
+}

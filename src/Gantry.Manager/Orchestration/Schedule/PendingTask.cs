@@ -1,0 +1,20 @@
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>One task that needs a node.</summary>
+/// <param name="Slot">1-based replica number; 0 for a global service.</param>
+internal sealed record PendingTask(TaskId Task, int Slot)
+{
+    /// <summary>Chosen if it fits and this revision has not failed there too often; slots with a preferred node are placed first.</summary>
+    public NodeId? Preferred { get; init; }
+
+    /// <summary>The only acceptable node: for a global service's task.</summary>
+    public NodeId? Only { get; init; }
+
+    /// <summary>
+    /// Tasks that will have ended before this one starts: the resources that they hold on their nodes count as free for
+    /// it.
+    /// </summary>
+    public IReadOnlyList<PlacedTask> Replaces { get; init; } = [];
+}

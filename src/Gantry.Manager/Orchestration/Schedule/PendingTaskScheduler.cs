@@ -1,0 +1,260 @@
+using Gantry.Manager.Orchestration.Schedule.Filters;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>Assigns a node to every task that needs one and is due. Idempotent.</summary>
+internal sealed class PendingTaskScheduler
+{
+    private const int MostRefusalsTold = 3;
+
+    private readonly Transaction _tx;
+    private readonly DateTimeOffset _now;
+    private readonly Action<ServiceId, DateTimeOffset> _later;
+
+    // Nothing written here affects what is read here, and freezing the draft after each task would copy it each time.
+    private readonly Snapshot _state;
+    private readonly ObservedTaskStatus _assigned;
+    private readonly AffinityIndex _affinities;
+    private readonly HashSet<ServiceId> _seen = [];
+    private readonly TaskPlacerCache _kept;
+    private TaskPlacer? _placer;
+
+    private PendingTaskScheduler(Transaction tx, DateTimeOffset now, Action<ServiceId, DateTimeOffset> later, TaskPlacerCache kept)
+    {
+        _kept = kept;
+        _tx = tx;
+        _now = now;
+        _later = later;
+        _state = tx.State;
+        _affinities = new AffinityIndex(_state, now);
+        _assigned = new ObservedTaskStatus(TaskState.Assigned, now, "Waiting for the worker.");
+    }
+
+    /// <param name="services">In order of priority for free resources.</param>
+    /// <param name="later">
+    /// Called for each task that waits for a time, with its service and that time. Not called for tasks that did not
+    /// fit into the transaction.
+    /// </param>
+    /// <param name="kept">A cached placer: makes it faster without changing the result.</param>
+    public static void Apply(Transaction tx, IEnumerable<Service> services, DateTimeOffset now, Action<ServiceId, DateTimeOffset> later, TaskPlacerCache? kept = null)
+    {
+        kept ??= new TaskPlacerCache();
+        var step = new PendingTaskScheduler(tx, now, later, kept);
+        foreach (var service in services)
+        {
+            if (tx.IsFull)
+                break;
+            if (AffinityIndex.Follows(service))
+                step.PlaceWithLeaders(service);
+            else
+                step.Place(service);
+        }
+
+        if (step._placer is not null)
+            kept.Rest();
+    }
+
+    /// <summary>Where a waiting task would be placed now, or why every node rejects it. Changes nothing.</summary>
+    /// <returns>Null when its service or revision no longer exists.</returns>
+    public static PlacementDecision? Explain(Snapshot state, ServiceTask task, DateTimeOffset now)
+    {
+        if (state.Find(task.ServiceId) is not { } service || state.FindRevision(service.Id, task.Revision) is not { } revision)
+            return null;
+        var request = RequestFor(state, service, revision.Container, [.. state.TasksOf(service.Id)], [task], new AffinityIndex(state, now), now);
+        return new TaskPlacer(SchedulerNodeBuilder.Of(state)).Place(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot)).Decisions[0];
+    }
+
+    /// <summary>Rates every node for a task that is already assigned, as if it were placed again.</summary>
+    /// <returns>Null when its service or revision no longer exists.</returns>
+    public static NodeRanking? Survey(Snapshot state, ServiceTask task, DateTimeOffset now)
+    {
+        if (state.Find(task.ServiceId) is not { } service || state.FindRevision(service.Id, task.Revision) is not { } revision)
+            return null;
+        var slot = new PendingTask(task.Id, task.Slot) { Replaces = [PlacedTask.From(task, service.Spec, revision.Container)] };
+        var request = RequestFor(state, service, revision.Container, [.. state.TasksOf(service.Id)], [], new AffinityIndex(state, now), now);
+        return new TaskPlacer(SchedulerNodeBuilder.Of(state)).Survey(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot), slot);
+    }
+
+    /// <summary>Nodes on which a global service runs.</summary>
+    public static IReadOnlyList<NodeId> NodesFor(Snapshot state, Service service) => EligibleFor(state, service).Nodes;
+
+    /// <summary>What a global service without any node waits for.</summary>
+    /// <returns>
+    /// For people. Null when it is not global or has a node, or when its own rules exclude every node: then it has
+    /// nothing to run.
+    /// </returns>
+    public static string? CaRotationPendingNode(Snapshot state, Service service)
+    {
+        if (!service.Spec.Mode.IsGlobal)
+            return null;
+        var eligible = EligibleFor(state, service);
+        if (eligible.Nodes.Count > 0)
+            return null;
+        if (!state.Nodes.Any())
+            return "waiting for a node: the cluster has no nodes";
+        var unavailable = eligible.Refusals.GroupBy(r => r.NodeId)
+            .Where(ofNode => ofNode.All(r => r.Filter is NodeFilterKind.State or NodeFilterKind.Availability or NodeFilterKind.DiskFull))
+            .Select(ofNode => ofNode.First())
+            .ToList();
+        var rest = unavailable.Count > MostRefusalsTold ? $"; and {unavailable.Count - MostRefusalsTold} more" : "";
+        return unavailable.Count == 0 ? null : $"waiting for a node: {Words(unavailable.Take(MostRefusalsTold))}{rest}";
+    }
+
+    private static EligibleNodes EligibleFor(Snapshot state, Service service)
+    {
+        var placement = service.Spec.Placement with { MaxReplicasPerNode = 0 };
+        var request = new PlacementRequest(service.FullName, placement, StrategyOf(state, service), ComputeResources.None, [])
+        {
+            Present =
+            [
+                .. state.TasksOf(service.Id).Where(t => t.IsLive).Select(t => t.NodeId).OfType<NodeId>()
+                    .CountBy(id => id)
+                    .Select(tasks => new TaskCountOnNode(tasks.Key, tasks.Value)),
+            ],
+
+            // A node with a full disk runs only what it has the image for.
+            NodesWithImage = state.Nodes.Any(n => n.IsDiskFull) ? ImageLocality.Of(state, service) : [],
+        };
+        return new TaskPlacer([.. state.Nodes.Select(n => new SchedulerNode(n))]).Eligible(request);
+    }
+
+    private static SchedulingStrategy StrategyOf(Snapshot state, Service service) =>
+        service.Spec.Placement.Strategy ?? state.Settings.Scheduling;
+
+    private static PlacementRequest RequestFor(
+        Snapshot state,
+        Service service,
+        ContainerSpec container,
+        List<ServiceTask> tasks,
+        List<ServiceTask> waiting,
+        AffinityIndex affinities,
+        DateTimeOffset now)
+    {
+        // A task of the version before an update is placed by the rules of that version.
+        if (waiting is [var first, ..] && first.Revision != service.Revision && state.FindRevision(service.Id, first.Revision) is { } previous)
+            service = service.AtRevision(previous);
+        var holding = tasks.Where(t => t.HoldsResources).ToLookup(t => (t.Run, t.Slot));
+        var withImage = ImageLocality.Of(state, service);
+
+        // The whole deploy waits for a pre_deploy command, so it should not wait for an image.
+        var preferred = PreDeployJob.Matches(service.FileSpec) && withImage.Count > 0 ? withImage[0] : (NodeId?)null;
+        return PlacementRequest.For(
+            service,
+            container,
+            StrategyOf(state, service),
+            TaskCountOnNode.Of(service, tasks, now),
+            waiting.ConvertAll(t => holding.Contains((t.Run, t.Slot)) ? SlotOf(state, service, t, holding[(t.Run, t.Slot)]) : new PendingTask(t.Id, t.Slot) { Only = t.NodeId, Preferred = preferred })) with
+        {
+            Neighbours = affinities.NeighboursOf(service),
+            NodesWithImage = withImage,
+        };
+    }
+
+    /// <param name="holding">The tasks that hold resources for the same slot.</param>
+    private static PendingTask SlotOf(Snapshot state, Service service, ServiceTask task, IEnumerable<ServiceTask> holding)
+    {
+        var predecessors = holding.Where(t => t.Id != task.Id && (task.Slot > 0 || t.NodeId == task.NodeId)).ToList();
+        return new PendingTask(task.Id, task.Slot)
+        {
+            Preferred = predecessors.Count > 0 ? predecessors[^1].Move?.To ?? predecessors[^1].NodeId : null,
+            Only = task.NodeId,
+            Replaces = predecessors.ConvertAll(t => PlacedTask.From(t, service.Spec, state.FindRevision(t.ServiceId, t.Revision)?.Container)),
+        };
+    }
+
+    private void PlaceWithLeaders(Service service)
+    {
+        foreach (var next in _affinities.LeadersFirst(service))
+            Place(next);
+    }
+
+    private void Place(Service service)
+    {
+        if (!_seen.Add(service.Id))
+            return;
+        var tasks = _state.TasksOf(service.Id).ToList();
+        var waiting = tasks.FindAll(task => task.WantsNode && !IsEarly(task) && !WaitsForVolume(service, task));
+        foreach (var alike in ByRevision(waiting))
+        {
+            if (_state.FindRevision(service.Id, alike[0].Revision) is not { } revision)
+                continue;
+
+            // If a task finds no node and its message is unchanged, nothing is written, so the transaction may have
+            // room for more.
+            var isOneByOne = VolumePlacementRules.DifferBySlot(service, revision.Container);
+            for (var placed = 0; placed < alike.Count && !_tx.IsFull;)
+            {
+                var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));
+                service = PlaceSome(service, revision.Container, tasks, fitting);
+                placed += fitting.Count;
+            }
+        }
+    }
+
+    // Nearly always there is only one revision, and nothing to sort.
+    private static IEnumerable<List<ServiceTask>> ByRevision(List<ServiceTask> waiting) =>
+        waiting.Count == 0 ? []
+        : waiting.TrueForAll(t => t.Revision == waiting[0].Revision) ? [waiting]
+        : waiting.GroupBy(t => t.Revision).OrderBy(alike => alike.Key).Select(alike => alike.ToList());
+
+    private bool WaitsForVolume(Service service, ServiceTask task)
+    {
+        var hasVolumes = _state.FindRevision(service.Id, task.Revision) is { } revision && service.GetVolumes(revision.Container).Any();
+        if (!hasVolumes || VolumeProblem.Find(_state, task) is not { Reason: var reason })
+            return false;
+        if (reason != task.Observed.Message && !_tx.IsFull)
+            _tx.Put(task with { Observed = new ObservedTaskStatus(TaskState.Pending, _now, reason) });
+        return true;
+    }
+
+    private bool IsEarly(ServiceTask task)
+    {
+        if (task.NotBefore is not { } at || at <= _now)
+            return false;
+        _later(task.ServiceId, at);
+        return true;
+    }
+
+    /// <param name="tasks">All tasks of the service.</param>
+    /// <param name="waiting">The tasks to place: no more than fit into the transaction.</param>
+    /// <returns>The service as stored afterwards.</returns>
+    private Service PlaceSome(Service service, ContainerSpec container, List<ServiceTask> tasks, List<ServiceTask> waiting)
+    {
+        _placer ??= _kept.On(_state);
+        var request = RequestFor(_state, service, container, tasks, waiting, _affinities, _now);
+        var result = _placer.Place(VolumePlacementRules.Apply(request, _state, service, container, waiting[0].Slot));
+        for (var i = 0; i < waiting.Count; i++)
+            Record(waiting[i], result.Decisions[i]);
+        if (result.RoundRobinCursor == service.RoundRobinCursor)
+            return service;
+        service = service with { RoundRobinCursor = result.RoundRobinCursor };
+        _tx.Put(service);
+        return service;
+    }
+
+    private void Record(ServiceTask task, PlacementDecision decision)
+    {
+        switch (decision)
+        {
+            case PlacementDecision.Scheduled placed:
+                _tx.Put(task with { NodeId = placed.Node, Observed = _assigned });
+                break;
+            case PlacementDecision.Unschedulable unplaced when Words(unplaced) is var words && words != task.Observed.Message:
+                _tx.Put(task with { Observed = new ObservedTaskStatus(TaskState.Pending, _now, words) });
+                break;
+        }
+    }
+
+    // A few nodes are listed with their numbers; for many only the summary is shown, and explain lists the rest.
+    private static string Words(PlacementDecision.Unschedulable unplaced) => unplaced.Refusals.Count is > 0 and <= MostRefusalsTold
+        ? Words(unplaced.Refusals)
+        : unplaced.Summary;
+
+    private static string Words(IEnumerable<PlacementRejection> refusals) =>
+        string.Join("; ", refusals.GroupBy(r => r.Reason, r => r.Node).Select(same => $"{string.Join(", ", same)}: {same.Key}"));
+}

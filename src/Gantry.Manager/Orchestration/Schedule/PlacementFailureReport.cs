@@ -1,0 +1,155 @@
+using Gantry.Manager.Orchestration.Schedule.Filters;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>Explains why no node fits a slot: counts over all nodes, and details for those closest to fitting.</summary>
+internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacementRequest query, PendingTask slot)
+{
+    // The effort of a fix: editing a number, freeing a port, labelling or opening a node, moving data, another image,
+    // repairing a machine. Only the order matters, and that two small changes are better than one large.
+    private static readonly int[] Costs = CostsByFilter();
+
+    private static readonly NodeFilterKind[] Filters = Enum.GetValues<NodeFilterKind>();
+
+    public PlacementDecision.Unschedulable ToDecision()
+    {
+        var nodes = NodesAsked();
+        var counts = new int[Filters.Length];
+        var nearest = new PriorityQueue<int, (double Cost, int Rank)>(
+            Comparer<(double, int)>.Create((left, right) => right.CompareTo(left)));
+        foreach (var node in nodes)
+        {
+            var candidate = query.CandidateAt(node, slot);
+            var refusing = query.RefusingFilters(candidate);
+            Count(refusing, counts);
+            nearest.Enqueue(node, (CostOf(refusing, candidate), set.RankOf(node)));
+            if (nearest.Count > Math.Max(1, query.Request.ExplainedNodes))
+                nearest.Dequeue();
+        }
+
+        var explained = new List<int>();
+        while (nearest.TryDequeue(out var node, out _))
+            explained.Add(node);
+        explained.Reverse();
+        List<PlacementRejection> refusals = [.. explained.SelectMany(RefusalsOf)];
+        var change = explained.Count == 0 ? null : ChangeFor(explained[0], refusals);
+        return new PlacementDecision.Unschedulable(slot, Summarize(nodes.Length, counts, change), refusals, change);
+    }
+
+    /// <summary>Every filter that rejects the node, in filter order.</summary>
+    public IEnumerable<PlacementRejection> RefusalsOf(int node)
+    {
+        var candidate = query.CandidateAt(node, slot);
+        foreach (var (filter, reason, change) in query.Class.Wants.Refusals(candidate.Load.Node).Concat(DynamicRefusals(candidate)))
+            yield return new PlacementRejection(candidate.Load.Node.Id, candidate.Load.Node.Name, filter, reason, change);
+    }
+
+    private int[] NodesAsked()
+    {
+        if (slot.Only is not { } only)
+            return set.ByName;
+        return set.IndexOf(only) is >= 0 and var node ? [node] : [];
+    }
+
+    private IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> DynamicRefusals(CandidateNode candidate)
+    {
+        var refusing = query.RefusingFilters(candidate);
+        if (Refuses(refusing, NodeFilterKind.Cpu))
+            yield return Named(NodeFilterKind.Cpu, ResourceFilter.CpuRefusal(candidate));
+        if (Refuses(refusing, NodeFilterKind.Memory))
+            yield return Named(NodeFilterKind.Memory, ResourceFilter.MemoryRefusal(candidate));
+        if (Refuses(refusing, NodeFilterKind.Disk))
+            yield return Named(NodeFilterKind.Disk, ResourceFilter.DiskRefusal(candidate));
+        if (Refuses(refusing, NodeFilterKind.DiskFull))
+            yield return Named(NodeFilterKind.DiskFull, DiskFullFilter.Refusal(candidate));
+        if (Refuses(refusing, NodeFilterKind.Replicas))
+            yield return (NodeFilterKind.Replicas, ReplicaLimitFilter.Reason(candidate), ReplicaLimitFilter.Change(candidate));
+        foreach (var refusal in HostPortFilter.Refusals(candidate))
+            yield return Named(NodeFilterKind.Port, refusal);
+        foreach (var refusal in VolumeFilter.Refusals(candidate, set))
+            yield return Named(NodeFilterKind.Volume, refusal);
+        foreach (var refusal in DiscreteResourceFilter.Refusals(candidate).Concat(AffinityFilter.Refusals(candidate)))
+            yield return refusal;
+    }
+
+    private static (NodeFilterKind Filter, string Reason, string Change) Named(NodeFilterKind filter, (string Reason, string Change) refusal) =>
+        (filter, refusal.Reason, refusal.Change);
+
+    private static bool Refuses(int refusing, NodeFilterKind filter) => (refusing & (1 << (int)filter)) != 0;
+
+    private static void Count(int refusing, int[] counts)
+    {
+        for (var filter = 0; filter < counts.Length; filter++)
+            counts[filter] += (refusing >> filter) & 1;
+    }
+
+    private static double CostOf(int refusing, in CandidateNode candidate)
+    {
+        var cost = 0.0;
+        for (var filter = 0; filter < Costs.Length; filter++)
+            cost += ((refusing >> filter) & 1) * Costs[filter];
+
+        // Reducing a reservation a little is better than reducing it to nothing.
+        return cost + (100 * ResourceFilter.CutNeeded(candidate));
+    }
+
+    private SuggestedPlacementFix ChangeFor(int node, IReadOnlyList<PlacementRejection> refusals)
+    {
+        var of = set.Nodes[node].Node;
+        var own = refusals.Where(refusal => refusal.NodeId == of.Id).ToList();
+
+        // Raising max_replicas_per_node would put two replicas on one volume.
+        var changes = own.Where(refusal => refusal.Filter != NodeFilterKind.Replicas || !query.Request.HasVolumePerNode).Select(refusal => refusal.Change).DefaultIfEmpty("add a node");
+        return new SuggestedPlacementFix(of.Id, of.Name, $"{of.Name}: {string.Join(" and ", changes)}");
+    }
+
+    private string Summarize(int nodes, int[] counts, SuggestedPlacementFix? change)
+    {
+        if (change is null)
+            return slot.Only is { } only ? $"node {only} is not in the cluster" : "the cluster has no nodes";
+
+        var refusing = Filters.Where(filter => counts[(int)filter] > 0).Select(filter => $"{WordFor(filter)} {counts[(int)filter]}");
+        return $"0 of {nodes} {(nodes == 1 ? "node" : "nodes")} suitable ({string.Join(", ", refusing)}); closest match: {change.Text}";
+    }
+
+    private static string WordFor(NodeFilterKind filter) => filter switch
+    {
+        NodeFilterKind.State => "unreachable",
+        NodeFilterKind.Availability => "paused or drained",
+        NodeFilterKind.Platform => "platform",
+        NodeFilterKind.Constraint => "constraint",
+        NodeFilterKind.Cpu => "cpu",
+        NodeFilterKind.Memory => "memory",
+        NodeFilterKind.Disk => "disk",
+        NodeFilterKind.DiskFull => "disk full",
+        NodeFilterKind.Gpu => "gpu",
+        NodeFilterKind.Generic => "generic resource",
+        NodeFilterKind.Affinity => "affinity",
+        NodeFilterKind.AntiAffinity => "anti-affinity",
+        NodeFilterKind.Replicas => "max_replicas_per_node",
+        NodeFilterKind.Port => "port",
+        NodeFilterKind.Volume => "volume",
+        _ => throw new ArgumentOutOfRangeException(nameof(filter), filter, "No such filter."),
+    };
+
+    private static int[] CostsByFilter()
+    {
+        var costs = new int[Enum.GetValues<NodeFilterKind>().Length];
+        costs[(int)NodeFilterKind.Cpu] = 100;
+        costs[(int)NodeFilterKind.Memory] = 100;
+        costs[(int)NodeFilterKind.Disk] = 100;
+        costs[(int)NodeFilterKind.Replicas] = 250;
+        costs[(int)NodeFilterKind.Port] = 300;
+        costs[(int)NodeFilterKind.Affinity] = 350;
+        costs[(int)NodeFilterKind.AntiAffinity] = 350;
+        costs[(int)NodeFilterKind.DiskFull] = 450;
+        costs[(int)NodeFilterKind.Gpu] = 600;
+        costs[(int)NodeFilterKind.Generic] = 600;
+        costs[(int)NodeFilterKind.Constraint] = 400;
+        costs[(int)NodeFilterKind.Availability] = 500;
+        costs[(int)NodeFilterKind.Volume] = 800;
+        costs[(int)NodeFilterKind.Platform] = 900;
+        costs[(int)NodeFilterKind.State] = 2_000;
+        return costs;
+    }
+}

@@ -1,0 +1,39 @@
+using Gantry.Manager.Orchestration.Schedule.Filters;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>
+/// The preference score of every node for a request: the sum of the weights of the preferences that the node meets and
+/// of the affinities to services that it runs. Higher is better.
+/// </summary>
+internal sealed class PreferenceScores
+{
+    private readonly int[] _scores;
+
+    public PreferenceScores(SchedulingCycle set, IReadOnlyList<NodePreference> preferences, AffinityTaskCounts? neighbourhood)
+    {
+        _scores = new int[set.Nodes.Length];
+        foreach (var preference in preferences)
+        {
+            // Invalid constraints are refused before they are stored.
+            if (Constraint.TryParse(preference.Constraint, out _) is not { } constraint)
+                continue;
+            for (var node = 0; node < _scores.Length; node++)
+                _scores[node] += constraint.IsMetBy(set.Nodes[node].Node) ? preference.Weight : 0;
+        }
+
+        for (var node = 0; node < _scores.Length && neighbourhood is not null; node++)
+            _scores[node] += neighbourhood.WeightOf(node);
+    }
+
+    public int this[int node] => _scores[node];
+
+    /// <returns>Null when there are no preferences.</returns>
+    public static PreferenceScores? Of(SchedulingCycle set, PlacementRequest request, AffinityTaskCounts? neighbourhood)
+    {
+        if (request.Placement.Preferences.Count == 0 && request.Neighbours.All(neighbour => neighbour.Rule != AffinityKind.Weighs))
+            return null;
+        return new PreferenceScores(set, request.Placement.Preferences, neighbourhood);
+    }
+}

@@ -1,0 +1,17 @@
+namespace Gantry.Manager.Orchestration.Schedule.Scoring;
+
+/// <summary>
+/// Orders by fullest with the task included, then most tasks (so that it also packs when nothing is reserved), then
+/// fewest recent failures, in one number: lower is better.
+/// </summary>
+internal static class BinpackSortKey
+{
+    private const int MostFailures = (1 << 4) - 1;
+    private const int MostTasks = (1 << 20) - 1;
+
+    public static ulong Of(int shareAfter, int tasks, int failures, bool lacksImage) =>
+        ((ulong)(ReservedShare.Most - shareAfter) << 25)
+        | ((ulong)(MostTasks - Math.Clamp(tasks, 0, MostTasks)) << 5)
+        | ((ulong)Math.Min(failures, MostFailures) << 1)
+        | (lacksImage ? 1UL : 0);
+}

@@ -1,0 +1,21 @@
+namespace Gantry.Manager.Orchestration.Schedule.Scoring;
+
+/// <summary>How full a node is by reservations: the greater of its cpu and memory shares, in millionths.</summary>
+internal static class ReservedShare
+{
+    /// <summary>
+    /// The maximum value, about twice the capacity: greater over-reservation, as after a machine was made smaller, is
+    /// not distinguished.
+    /// </summary>
+    public const int Most = (1 << 21) - 1;
+
+    public static int Of(ResourceAmount held, ResourceAmount capacity) =>
+        Math.Max(Of(held.CpuNanos, capacity.CpuNanos), Of(held.MemoryBytes, capacity.MemoryBytes));
+
+    private static int Of(long held, long capacity)
+    {
+        if (held <= 0)
+            return 0;
+        return capacity <= 0 ? Most : (int)Math.Min(Most, held * 1_000_000.0 / capacity);
+    }
+}

@@ -1,0 +1,19 @@
+namespace Gantry.Manager.Orchestration.Schedule.Scoring;
+
+/// <summary>
+/// Orders by fewest tasks of the service, then fewest recent failures, then largest free share, then fewest tasks in
+/// total, then whether the node has the image, in one number: lower is better.
+/// </summary>
+internal static class SpreadSortKey
+{
+    private const int MostServiceTasks = (1 << 15) - 1;
+    private const int MostFailures = (1 << 4) - 1;
+    private const int MostTasks = (1 << 20) - 1;
+
+    public static ulong Of(int serviceTasks, int failures, int share, int tasks, bool lacksImage) =>
+        ((ulong)Math.Clamp(serviceTasks, 0, MostServiceTasks) << 46)
+        | ((ulong)Math.Min(failures, MostFailures) << 42)
+        | ((ulong)share << 21)
+        | ((ulong)Math.Clamp(tasks, 0, MostTasks) << 1)
+        | (lacksImage ? 1UL : 0);
+}

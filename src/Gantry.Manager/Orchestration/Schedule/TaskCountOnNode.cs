@@ -1,0 +1,45 @@
+using Gantry.Manager.Orchestration.Schedule.Scoring;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Schedule;
+
+/// <summary>The tasks of the service being placed that a node runs.</summary>
+/// <param name="Tasks">Live tasks: meant to run, not ended.</param>
+/// <param name="RecentFailures">Of the revision being placed, in the last 5 minutes. A stalled pull weighs as much as several.</param>
+internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailures = 0)
+{
+    private static readonly TimeSpan FailureMemory = TimeSpan.FromMinutes(5);
+
+    /// <summary>A pull takes minutes to count as stalled: with a shorter memory, two such nodes would be tried in turn for ever.</summary>
+    private static readonly TimeSpan RejectionMemory = TimeSpan.FromMinutes(30);
+
+    /// <summary>Lists every node that has any.</summary>
+    /// <param name="all">All tasks of the service.</param>
+    public static IReadOnlyList<TaskCountOnNode> Of(Service service, List<ServiceTask> all, DateTimeOffset now)
+    {
+        Dictionary<NodeId, (int Tasks, int Failures)>? counts = null;
+        foreach (var task in all)
+        {
+            if (task.NodeId is not { } node)
+                continue;
+            var isLive = task is { HoldsResources: true, IsLive: true };
+            var failed = task.Revision == service.Revision ? FailuresOf(task, now) : 0;
+            if (!isLive && failed == 0)
+                continue;
+            counts ??= [];
+            var (tasks, failures) = counts.GetValueOrDefault(node);
+            counts[node] = (tasks + (isLive ? 1 : 0), failures + failed);
+        }
+
+        return counts is null ? [] : [.. counts.Select(of => new TaskCountOnNode(of.Key, of.Value.Tasks, of.Value.Failures))];
+    }
+
+    private static int FailuresOf(ServiceTask task, DateTimeOffset now)
+    {
+        if (task.State == TaskState.Rejected)
+            return now - task.EndedAt < RejectionMemory ? NodeSortKey.TroublingFailures : 0;
+        return (task.State == TaskState.Failed || task.Observed.FailedItsCheck) && now - task.EndedAt < FailureMemory ? 1 : 0;
+    }
+}

@@ -1,0 +1,19 @@
+using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Volumes;
+
+/// <summary>A local volume that a node has reported, also if the node is down now.</summary>
+/// <param name="Marker">Null if Gantry has never used this copy.</param>
+internal sealed record NodeVolumeCopy(Node Node, VolumeCopy? Marker)
+{
+    /// <summary>Its node knows of no newer data.</summary>
+    public bool IsUsable => Marker is null or { State: VolumeCopyState.Current };
+
+    public long Generation => Marker?.Generation ?? 0;
+
+    public IReadOnlyList<string> Slots => Marker?.Slots ?? [];
+
+    /// <summary>Whether it became a home later than the store knows, because the store was restored from a backup.</summary>
+    public bool IsNewerThan(Volume volume) => IsUsable && Generation > volume.Generation;
+}

@@ -1,0 +1,64 @@
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Volumes;
+
+/// <summary>Which tasks of a service write to the same volume or folder. Pure.</summary>
+internal static class StorageSharing
+{
+    /// <returns>Why the old and the new task of a slot must never run at the same time, for people; null if they may.</returns>
+    public static string? FindExclusiveReason(Service service)
+    {
+        if (service.FileSpec.Container.Mounts.Count == 0 && service.ImageVolumePaths.Count == 0)
+            return null;
+        var spec = service.Spec;
+        if (spec.Container.Mounts.FirstOrDefault(m => !m.ReadOnly && IsPerSlot(m)) is { } own)
+            return $"each replica has its own writable {(own.Type == MountType.Bind ? "folder" : "volume")} {own.Source}";
+        if (AnonymousVolume.GetPaths(spec.Container, service.ImageVolumePaths).FirstOrDefault() is { } path)
+            return $"each replica has its own volume at {path}";
+        if (GetWritableVolumes(spec).FirstOrDefault() is not { } volume)
+            return null;
+        return spec.Mode.IsGlobal || (spec.Replicas > 1 && spec.Placement.MaxReplicasPerNode == 1) ? $"each replica has the writable volume {volume} of its node"
+            : spec.Replicas <= 1 ? $"its only task mounts the writable volume {volume}"
+            : null;
+    }
+
+    /// <summary>Whether workers must keep a task from starting beside a container that it replaces.</summary>
+    public static bool NeedsHandover(Service service) => !service.FileSpec.Mode.IsJob && (FindExclusiveReason(service) is not null
+        || (service.Spec.Replicas <= 1 && service.UpdatePolicy.Order != UpdateOrder.StartFirst && service.Spec.Container.Mounts.Any(m => m is { Type: MountType.Bind, ReadOnly: false })));
+
+    /// <summary>Returns the full names of the named volumes that the service can write to.</summary>
+    public static IEnumerable<string> GetWritableVolumes(ServiceSpec service) =>
+        service.Container.Mounts.Where(m => m is { Type: MountType.Volume, ReadOnly: false }).Select(m => m.Source).OfType<string>().Distinct();
+
+    /// <summary>Returns the warnings of <see cref="FindWriterWarnings"/> and <see cref="FindOrderWarnings"/> for all services of a stack.</summary>
+    public static IEnumerable<string> FindWarnings(StackSpec stack) =>
+        from spec in stack.Services
+        where spec.Container.Mounts.Count > 0
+        let service = new Service(default, stack.Name, spec, ServiceOverrides.None, Revision: 0, default, default)
+        from warning in FindWriterWarnings(service, name => stack.Volumes.FirstOrDefault(v => v.Name == name)).Concat(FindOrderWarnings(service))
+        select warning;
+
+    /// <summary>Returns a warning for each local volume that several replicas write to.</summary>
+    /// <param name="findSpec">Returns the volume of a name; null if it is unknown.</param>
+    public static IEnumerable<string> FindWriterWarnings(Service service, Func<string, VolumeSpec?> findSpec) =>
+        from volume in GetWritableVolumes(service.Spec)
+        where service.Spec is { Mode.IsGlobal: false, Replicas: > 1, Placement.MaxReplicasPerNode: not 1, Container.SidecarOf: null }
+        where !VolumeNameTemplate.IsTemplate(volume) && findSpec(volume)?.IsLocal != false
+        select $"Several replicas of {service.FullName} write to the same folder: they share volume {volume}. This corrupts the data of a database. "
+            + $"For one volume for each replica, give it a name such as \"{volume}-{VolumeNameTemplate.Slot}\" in the compose file. If they only read it, mount it with :ro.";
+
+    /// <summary>Returns a warning if the file asks for old and new tasks side by side, and their storage forbids that.</summary>
+    private static IEnumerable<string> FindOrderWarnings(Service service)
+    {
+        var asked = service.Release.Strategy == ReleaseStrategy.BlueGreen ? "the blue-green strategy"
+            : service.Spec.Update?.Order == UpdateOrder.StartFirst || service.Spec.Rollback?.Order == UpdateOrder.StartFirst ? "`order: start-first`"
+            : null;
+        return asked is not null && FindExclusiveReason(service) is { } reason
+            ? [$"The old tasks of {service.FullName} stop before the new ones start, in spite of {asked}: {reason}."]
+            : [];
+    }
+
+    private static bool IsPerSlot(Mount mount) => mount.Source is { } source && SwarmPlaceholderExpander.Holds(source, SwarmPlaceholderExpander.TaskSlot);
+}

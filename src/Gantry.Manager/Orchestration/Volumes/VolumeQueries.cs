@@ -1,0 +1,92 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Volumes;
+
+/// <summary>Finds the copies of volumes, and the slots that use them. Pure.</summary>
+internal static class VolumeQueries
+{
+    extension(Node node)
+    {
+        /// <summary>Returns the names of all volumes that it has reported, whoever created them.</summary>
+        public IEnumerable<string> GetVolumeNames() => node.ForeignVolumes.Union((node.MadeVolumes ?? []).Select(v => v.Name));
+
+        public VolumeCopy? FindMarker(string volume) => node.VolumeCopies.FirstOrDefault(copy => copy.Name == volume);
+
+        /// <summary>Returns the node as it will report itself after these volumes were removed.</summary>
+        public Node RemoveVolumes(IReadOnlyCollection<string> volumes) => !node.GetVolumeNames().Any(volumes.Contains) ? node : node with
+        {
+            ForeignVolumes = [.. node.ForeignVolumes.Except(volumes)],
+            MadeVolumes = node.MadeVolumes?.ExceptBy(volumes, v => v.Name).ToList(),
+            VolumeCopies = [.. node.VolumeCopies.ExceptBy(volumes, v => v.Name)],
+        };
+    }
+
+    extension(Snapshot state)
+    {
+        /// <summary>Returns the local copies of a volume, by node name.</summary>
+        public List<NodeVolumeCopy> FindCopies(string volume) =>
+        [
+            .. from node in state.Nodes
+               where node.ForeignVolumes.Contains(volume) || node.MadeVolumes?.Any(v => v.Name == volume) is true
+               let marker = node.FindMarker(volume)
+               where marker?.State != VolumeCopyState.Shared
+               orderby node.Name
+               select new NodeVolumeCopy(node, marker),
+        ];
+
+        /// <summary>Whether its data is tied to a node. The file cannot say that of an external volume, so the nodes do.</summary>
+        public bool IsLocal(Volume volume) =>
+            volume.Spec.IsLocal && (volume.Homes.Count > 0 || !state.Nodes.Any(n => n.FindMarker(volume.Name)?.State == VolumeCopyState.Shared));
+
+        /// <summary>Returns the local volumes of one slot.</summary>
+        /// <param name="node">Only needed for a global service.</param>
+        public IEnumerable<VolumeUse> GetUses(Service service, ContainerSpec container, int slot, NodeId? node) =>
+            from name in service.GetVolumes(container)
+            let volume = state.FindVolume(VolumeNameTemplate.Expand(name, slot, node))
+            where volume is { IsRemoved: false } && state.IsLocal(volume)
+            select new VolumeUse(service, slot, volume, VolumeNameTemplate.IsTemplate(name));
+
+        /// <summary>Returns the local volumes of a task, which may be those of an earlier revision.</summary>
+        public IEnumerable<VolumeUse> GetUses(ServiceTask task) =>
+            state.Find(task.ServiceId) is { } service && state.FindRevision(service.Id, task.Revision) is { } revision
+                ? state.GetUses(service, revision.Container, task.Slot, task.NodeId)
+                : [];
+
+        /// <summary>Returns the local volumes of all slots of a service, also while it is stopped.</summary>
+        public IEnumerable<VolumeUse> GetUses(Service service)
+        {
+            var container = service.Spec.Container;
+            return service.IsRemoved || !service.GetVolumes(container).Any()
+                ? []
+                : state.GetSlots(service).SelectMany(slot => state.GetUses(service, container, slot.Number, slot.Node));
+        }
+
+        /// <summary>Returns the slots of all services that mount a local volume.</summary>
+        public List<VolumeUse> FindUses(string volume) =>
+            [.. state.Services.Where(s => s.GetVolumes(s.Spec.Container).Any(name => VolumeNameTemplate.Matches(name, volume))).SelectMany(s => state.GetUses(s)).Where(use => use.Volume.Name == volume)];
+
+        /// <summary>Returns the slots of a service. The first one counts also with 0 replicas, since its data is still needed.</summary>
+        public IEnumerable<(int Number, NodeId? Node)> GetSlots(Service service) => service.FileSpec.Mode.IsGlobal
+            ? state.TasksOf(service.Id).Where(t => t.IsLive).Select(t => (0, t.NodeId)).Distinct().DefaultIfEmpty()
+            : Enumerable.Range(1, Math.Max(1, service.Spec.Replicas)).Select(slot => (slot, (NodeId?)null));
+
+        /// <summary>Whether the node has reported that a restore of its copy has begun and not finished.</summary>
+        public bool IsBeingRestored(string volume, NodeId node) =>
+            state.Find(node)?.FindMarker(volume)?.State == VolumeCopyState.Incomplete;
+
+        /// <summary>Returns the volumes that move together.</summary>
+        public List<Volume> FindMoving(string moveId) => [.. state.Volumes.Where(v => v.Move?.Id == moveId)];
+
+        /// <summary>Returns the tasks on a node that mount one of these volumes, and may be running.</summary>
+        public IEnumerable<ServiceTask> FindHolders(NodeId node, IReadOnlyCollection<Volume> volumes) =>
+            state.TasksOn(node).Where(t => t.HoldsResources && state.GetUses(t).Any(use => volumes.Any(v => v.Name == use.Volume.Name)));
+
+        /// <summary>Returns the node's name, or its ID if it was removed.</summary>
+        public string GetNodeName(NodeId node) => state.Find(node)?.Name ?? node.Value.Shown;
+    }
+}

@@ -1,0 +1,37 @@
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Volumes;
+
+/// <summary>A path at which a service has data in a volume now, and gets other storage with a deploy.</summary>
+/// <param name="Service">Full name, after the deploy.</param>
+/// <param name="Source">The name or name template of the present volume.</param>
+/// <param name="Volumes">The existing volumes that <paramref name="Source"/> stands for.</param>
+/// <param name="Replacement">The mount at this path after the deploy; null if there is none.</param>
+internal sealed record VolumeSwitch(
+    string Service, string Path, string Source, IReadOnlyList<string> Volumes, Mount? Replacement)
+{
+    /// <summary>
+    /// The service would start empty, and the compose file has never named the volume that has its data. The user may
+    /// not know that this volume exists.
+    /// </summary>
+    public bool NeedsConsent { get; init; }
+
+    /// <summary>Where the service mounts the present volume after the deploy; null if nowhere.</summary>
+    public string? NewPath { get; init; }
+
+    /// <summary>Returns the warning of a deploy that makes this change.</summary>
+    public string Describe()
+    {
+        if (NewPath is not null)
+            return $"{Service} gets the data of volume {Source} at {NewPath} instead of {Path}. Check that the program looks for it there.";
+        var replacement = Replacement is { Source: { } source } ? $"it mounts {source} there instead" : "the file mounts no named volume there";
+        return $"{Service} no longer gets the data of volume {Source} at {Path}: {replacement}. "
+            + "The data is not copied, and the volume is kept.";
+    }
+
+    /// <summary>Returns why a deploy with this change is refused, and what to do.</summary>
+    public string DescribeRefusal() =>
+        $"{Service} would start without its data at {Path}, which is in volume {string.Join(", ", Volumes)}. "
+        + $"To keep the data, mount a volume with `name: \"{Source}\"` at that path. "
+        + "To start empty, run 'gantry deploy' with --allow-empty-volumes.";
+}

@@ -1,0 +1,26 @@
+using Gantry.Model.Events;
+
+namespace Gantry.Manager.State;
+
+/// <summary>
+/// Selects which events to read, oldest first. <see cref="Limit"/> counts from the oldest event, or from the newest
+/// with <see cref="Newest"/>.
+/// </summary>
+/// <param name="After">Events of later revisions only.</param>
+internal sealed record EventQuery(ClusterRevision After, int Limit)
+{
+    public DateTimeOffset? Since { get; init; }
+
+    public DateTimeOffset? Until { get; init; }
+
+    public bool Newest { get; init; }
+
+    /// <summary>
+    /// Selects events; null selects all. Applied before <see cref="Limit"/>, so rare events are found among all that
+    /// are stored.
+    /// </summary>
+    public Func<ClusterEvent, bool>? Wanted { get; init; }
+
+    public bool Takes(ClusterEvent happened) =>
+        !(happened.At < Since) && !(happened.At >= Until) && (Wanted is null || Wanted(happened));
+}

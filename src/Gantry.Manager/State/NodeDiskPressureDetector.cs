@@ -1,0 +1,32 @@
+using Gantry.Model.Nodes;
+
+namespace Gantry.Manager.State;
+
+/// <summary>
+/// Decides when the disk of a node's engine is too full for another image. Tasks that run there stay, and tasks that
+/// ran there may return. Pure.
+/// </summary>
+internal static class NodeDiskPressureDetector
+{
+    // ext4 reserves the last twentieth for root: from there on most containers cannot write. A worker removes unused
+    // images from 85 % on, so a disk this full is full of something else.
+    private const double FullShare = 0.95;
+
+    /// <summary>
+    /// A full disk counts as free again below this share. The gap is enough for an image, so that log rotation does not
+    /// toggle the node's state.
+    /// </summary>
+    private const double FreeAgainShare = 0.9;
+
+    /// <param name="wasFull">The previous result.</param>
+    /// <returns>False when a value is unknown.</returns>
+    public static bool IsFull(bool wasFull, long usedBytes, long bytes) =>
+        usedBytes > 0 && bytes > 0 && Share(usedBytes, bytes) >= (wasFull ? FreeAgainShare : FullShare);
+
+    /// <returns>What is wrong with the node, for people; null when nothing is.</returns>
+    public static string? ProblemOf(Node node) => node is { Problem: null, IsDiskFull: true }
+        ? $"disk {Share(node.Usage.DiskUsedBytes, node.Facts.DiskBytes) * 100:0} % full: it cannot pull new images"
+        : node.Problem;
+
+    private static double Share(long usedBytes, long bytes) => (double)usedBytes / bytes;
+}

@@ -1,0 +1,57 @@
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.State;
+
+/// <summary>
+/// Tracks how often a node was lost. A flapping node waits longer for new tasks after each loss, so that they do not
+/// have to move every time. Pure.
+/// </summary>
+internal static class NodeLossTracker
+{
+    /// <summary>The problem shown on a node that is silent at the same time as most others.</summary>
+    public const string HeldBack = "unreachable, like most other nodes: no tasks are replaced";
+
+    /// <summary>Losses further apart than this are treated as unrelated.</summary>
+    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(5);
+
+    private static readonly TimeSpan FirstProbation = TimeSpan.FromSeconds(10);
+    private const int MostDoublings = 5;
+    private static readonly TimeSpan LongestProbation = FirstProbation * (1 << MostDoublings);
+
+    /// <summary>Heartbeats are missing, but the node does not count as down yet.</summary>
+    public static bool IsSilent(Node node) => node.State == NodeState.Suspected || node.Problem == HeldBack;
+
+    /// <returns>The task's node, if it sends no news about the task; null when the task has ended.</returns>
+    public static Node? UnheardOn(Snapshot state, ServiceTask task) =>
+        task is { HasEnded: false, NodeId: { } id } && state.Find(id) is { } node && (IsSilent(node) || node.State is NodeState.Down or NodeState.EngineDown or NodeState.Incompatible)
+            ? node
+            : null;
+
+    public static Node Down(Node node, DateTimeOffset now) => node with
+    {
+        State = NodeState.Down,
+        StateSince = now,
+        Problem = "unreachable: its tasks are replaced on other nodes",
+        Losses = [.. Recent(node, now), now],
+        SettledAt = null,
+    };
+
+    /// <param name="node">The node in its new state.</param>
+    public static Node Returned(Node node, DateTimeOffset now)
+    {
+        var losses = Recent(node, now);
+        if (losses.Count < 2)
+            return node;
+        var settles = now + (FirstProbation * (1 << Math.Min(losses.Count - 2, MostDoublings)));
+        return node with { SettledAt = settles, Problem = $"became unreachable {losses.Count} times in {Remembered.TotalMinutes:0} minutes: no new tasks until {settles:HH:mm:ss} UTC" };
+    }
+
+    /// <summary>
+    /// Whether a flapping node has now been stable for long enough. A time further in the future than possible was
+    /// stored before the clock was set back, and is ignored.
+    /// </summary>
+    public static bool HasSettled(Node node, DateTimeOffset now) => node.SettledAt <= now || node.SettledAt > now + LongestProbation;
+
+    private static List<DateTimeOffset> Recent(Node node, DateTimeOffset now) => [.. node.Losses.Where(l => now - l < Remembered && l <= now)];
+}

@@ -1,0 +1,28 @@
+using System.Diagnostics;
+using Gantry.Manager.State.Tables;
+
+namespace Gantry.Manager.State;
+
+/// <summary>One object before and after a commit. Match it as <c>Change.Of&lt;ServiceTask&gt; { New: { } task }</c>.</summary>
+internal abstract record ObjectChange
+{
+    private ObjectChange(StoredObjectKey key) => Key = key;
+
+    public StoredObjectKey Key { get; }
+
+    public StoredObjectKind Kind => Key.Kind;
+
+    /// <param name="old">Null when it was created.</param>
+    /// <param name="new">Null when it was removed.</param>
+    internal static ObjectChange For(object? old, object? @new) =>
+        ObjectTypeRegistry.Of(@new ?? old ?? throw new UnreachableException("A change has neither an old nor a new object.")).ChangeOf(old, @new);
+
+    /// <param name="Old">Null when it was created.</param>
+    /// <param name="New">Null when it was removed.</param>
+    internal sealed record Of<T>(StoredObjectKey Key, T? Old, T? New) : ObjectChange(Key)
+        where T : class
+    {
+        /// <summary>The latest known version: the new one, or the one that was removed.</summary>
+        public T Latest => New ?? Old ?? throw new UnreachableException($"The change of {Key} has neither an old nor a new object.");
+    }
+}

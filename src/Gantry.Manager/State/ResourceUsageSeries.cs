@@ -1,0 +1,39 @@
+using Gantry.Model.Api;
+
+namespace Gantry.Manager.State;
+
+/// <summary>
+/// What one thing used over the last 24 hours, in 12 KB: every ten seconds of the last hour, every minute of the last
+/// six, and every five minutes of the rest. Each longer step is the mean of its samples. Not thread-safe.
+/// </summary>
+internal sealed class ResourceUsageSeries
+{
+    /// <summary>How often a sample is added.</summary>
+    public static readonly TimeSpan SampleEvery = TimeSpan.FromSeconds(10);
+
+    /// <summary>How far back it reaches.</summary>
+    public static readonly TimeSpan Longest = TimeSpan.FromHours(24);
+
+    /// <summary>Of something that has not been seen. Never written.</summary>
+    public static readonly ResourceUsageSeries Empty = new();
+
+    private readonly ResourceUsageRingBuffer[] _rings =
+    [
+        new(SampleEvery, TimeSpan.FromHours(1)),
+        new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(6)),
+        new(TimeSpan.FromMinutes(5), Longest),
+    ];
+
+    public void Add(DateTimeOffset now, ResourceUsageSample sample)
+    {
+        foreach (var ring in _rings)
+            ring.Add(now, sample);
+    }
+
+    /// <param name="last">How far to go back; more than <see cref="Longest"/> gives no more.</param>
+    public ResourceUsageHistory Read(DateTimeOffset now, TimeSpan last) =>
+        (_rings.FirstOrDefault(r => r.Reach >= last) ?? _rings[^1]).Read(now, last);
+
+    /// <summary>Cores in use in each five minutes, oldest first; null for those without data.</summary>
+    public IReadOnlyList<double?> CpuLastHour(DateTimeOffset now) => _rings[^1].Cpu(now, TimeSpan.FromHours(1));
+}

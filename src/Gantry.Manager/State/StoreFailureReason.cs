@@ -1,0 +1,13 @@
+namespace Gantry.Manager.State;
+
+internal enum StoreFailureReason
+{
+    /// <summary>No space left.</summary>
+    Full,
+
+    /// <summary>The disk, or the connection to it, failed.</summary>
+    Io,
+
+    /// <summary>Another process wrote to the store: this process no longer owns it.</summary>
+    Lost,
+}

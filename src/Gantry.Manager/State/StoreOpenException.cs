@@ -1,0 +1,4 @@
+namespace Gantry.Manager.State;
+
+/// <summary>The store cannot be opened: it is damaged, newer, foreign or in use. Nothing in it was changed.</summary>
+internal sealed class StoreOpenException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,0 +1,36 @@
+using System.Collections.Immutable;
+
+namespace Gantry.Manager.State.Tables;
+
+/// <summary>Numbered revisions, grouped by the object that they belong to and ordered by number.</summary>
+/// <param name="ownerOf">Returns the part of a key that identifies the owner.</param>
+internal sealed class NumberedRevisionTable<TOwner, T>(
+    Func<StoredObjectKey, TOwner> ownerOf,
+    ImmutableSortedDictionary<TOwner, ImmutableSortedDictionary<int, VersionedValue<T>>> owners) : ObjectTable
+    where TOwner : notnull
+    where T : class
+{
+    public override IEnumerable<VersionedValue<object>> Rows =>
+        owners.SelectMany(o => o.Value.Select(r => new VersionedValue<object>(r.Value.Value, r.Value.ModifiedAt)));
+
+    public T? Find(TOwner owner, int number) => Row(owner, number).Value;
+
+    public IEnumerable<T> Of(TOwner owner) => owners.TryGetValue(owner, out var rows) ? rows.Select(r => r.Value.Value) : [];
+
+    public override VersionedValue<object> Read(in StoredObjectKey key)
+    {
+        var row = Row(ownerOf(key), key.Number);
+        return new VersionedValue<object>(row.Value, row.ModifiedAt);
+    }
+
+    public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit)
+    {
+        var owner = ownerOf(key);
+        var rows = owners.GetValueOrDefault(owner) ?? ImmutableSortedDictionary<int, VersionedValue<T>>.Empty;
+        rows = value is null ? rows.Remove(key.Number) : rows.SetItem(key.Number, new VersionedValue<T>((T)value, modifiedAt));
+        return new NumberedRevisionTable<TOwner, T>(ownerOf, rows.IsEmpty ? owners.Remove(owner) : owners.SetItem(owner, rows));
+    }
+
+    private VersionedValue<T> Row(TOwner owner, int number) =>
+        owners.TryGetValue(owner, out var rows) ? rows.GetValueOrDefault(number) : default;
+}

@@ -1,0 +1,72 @@
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.State.Tables;
+
+/// <summary>What the store needs to know about one kind of object.</summary>
+/// <param name="name">Used in messages, for example <c>join token</c>.</param>
+internal abstract class ObjectTypeDescriptor(StoredObjectKind kind, string name)
+{
+    public StoredObjectKind Kind => kind;
+
+    public string Name => name;
+
+    public abstract Type Type { get; }
+
+    public abstract StoredObjectKey KeyOf(object value);
+
+    public abstract ObjectTable TableIn(StateTables tables);
+
+    /// <summary>Returns the tables with this table replaced and all its indexes updated.</summary>
+    public abstract StateTables Replace(StateTables tables, ObjectTable table, object? old, object? value, InPlaceEditToken edit);
+
+    /// <summary>What this object claims exclusively in its current state.</summary>
+    public abstract IReadOnlyList<ExclusiveResourceClaim> ClaimsOf(object? value);
+
+    public abstract ObjectChange ChangeOf(object? old, object? value);
+
+    /// <summary>Serializes an object for backends.</summary>
+    public abstract byte[] Write(object value);
+
+    /// <exception cref="System.Text.Json.JsonException">The bytes are not an object of this kind.</exception>
+    public abstract object Read(ReadOnlySpan<byte> utf8);
+}
+
+/// <param name="key">Returns the key of an object.</param>
+/// <param name="table">Returns the table of these objects.</param>
+/// <param name="replace">Replaces the table with a changed one, and updates its indexes.</param>
+internal sealed class ObjectTypeDescriptor<T>(
+    StoredObjectKind kind, string name, Func<T, StoredObjectKey> key, Func<StateTables, ObjectTable> table, Func<StateTables, RowChange<T>, StateTables> replace)
+    : ObjectTypeDescriptor(kind, name)
+    where T : class
+{
+    /// <summary>Returns the unique claims of an object. Null: only its key is unique.</summary>
+    public Func<T, IReadOnlyList<ExclusiveResourceClaim>>? Unique { get; init; }
+
+    public override Type Type => typeof(T);
+
+    public override StoredObjectKey KeyOf(object value) => key((T)value);
+
+    public override ObjectTable TableIn(StateTables tables) => table(tables);
+
+    public override StateTables Replace(StateTables tables, ObjectTable table, object? old, object? value, InPlaceEditToken edit) =>
+        replace(tables, new RowChange<T>(table, (T?)old, (T?)value, edit));
+
+    public override IReadOnlyList<ExclusiveResourceClaim> ClaimsOf(object? value) => value is null || Unique is null ? [] : Unique((T)value);
+
+    public override ObjectChange ChangeOf(object? old, object? value) => new ObjectChange.Of<T>(KeyOf(value ?? old!), (T?)old, (T?)value);
+
+    public override byte[] Write(object value) => JsonWithoutDefaults.WriteBytes((T)value);
+
+    public override object Read(ReadOnlySpan<byte> utf8) => JsonWithoutDefaults.Read<T>(utf8);
+}
+
+/// <param name="Table">Including the change.</param>
+/// <param name="Old">Null when there was none.</param>
+/// <param name="New">Null when removed.</param>
+internal readonly record struct RowChange<T>(ObjectTable Table, T? Old, T? New, InPlaceEditToken Edit)
+    where T : class
+{
+    public TTable In<TTable>()
+        where TTable : ObjectTable => (TTable)Table;
+}

@@ -1,0 +1,211 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>Registers routes. Each must declare who may use it and what it returns, or it is not served.</summary>
+/// <param name="stopping">Signals that the server is shutting down: streams end, and their clients reconnect.</param>
+internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDependencies api, IdempotencyCache repeats, WriteConcurrencyLimiter changes, CancellationToken stopping)
+{
+    /// <summary>For resources that can only be watched from their current state on, not resumed.</summary>
+    public static readonly (string, string) WatchFlag = ("watch", "If true, streams server-sent events: first the current state, then every change.");
+
+    /// <summary>Query parameters of lists that can be watched.</summary>
+    public static readonly IReadOnlyList<(string, string)> WatchQuery =
+    [
+        WatchFlag,
+        ("since", "With watch=true: only streams the changes after this revision, without the initial list."),
+    ];
+
+    /// <summary>Headers that a resumed watch reads in addition to its query.</summary>
+    public static readonly IReadOnlyList<(string, string)> WatchHeaders = [("Last-Event-ID", "With watch=true: ID of the last event received. The stream continues after this event.")];
+
+    /// <summary>Headers for objects that may only be created once.</summary>
+    public static readonly IReadOnlyList<(string, string)> CreationHeaders = [("If-None-Match", "Set to * to only create the object: returns 412 if it already exists.")];
+
+    private static readonly (string, string)[] ChangeQuery = [("dryRun", "If true, returns what would change, without changing anything.")];
+
+    private static readonly (string, string)[] ChangeHeaders =
+    [
+        ("Idempotency-Key", "Unique key for this request. Repeating the request with the same key within ten minutes returns the first response without changing anything again."),
+        ("If-Match", "ETag from your last read; returns 412 if the object has changed since then."),
+    ];
+
+    // Caused by names, the current state, the body, or the store.
+    private static readonly int[] ChangeProblems = [404, 409, 412, 413, 422, 503, 507];
+
+    /// <summary>Maps a list that can be watched.</summary>
+    /// <param name="feed">Creates the feed from the query.</param>
+    /// <param name="problems">Statuses for errors in the query or the URL.</param>
+    public void List<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> feed, int[] problems, params (string, string)[] query)
+        where T : class =>
+        List(AccessLevel.Read, pattern, summary, feed, problems, query);
+
+    /// <param name="access">Below <see cref="AccessLevel.Read"/>, the feed itself must contain only what the caller may see.</param>
+    public void List<T>(AccessLevel access, string pattern, string summary, Func<HttpContext, WatchableList<T>> feed, int[] problems, params (string, string)[] query)
+        where T : class =>
+        Stream(pattern, ListRule<T>(summary, problems, query) with { Access = access }, (http, ct) =>
+        {
+            var asked = access == AccessLevel.Read ? feed(http).For(http.Caller) : feed(http);
+            if (http.WantsEvents)
+                return new ListWatchStream<T>(asked, api.Store, api.Time).RunAsync(http, http.ResumesAfter, ct);
+            var state = api.Store.Current;
+            return WriteAsync(http, new ListResponse<T>([.. asked.List(state)], state.Revision.ToString()), asked.ListType);
+        });
+
+    public void List<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> feed)
+        where T : class =>
+        List(pattern, summary, feed, []);
+
+    /// <param name="read">
+    /// Returns the item and its ETag; a null ETag is omitted. The ETag is only for conditional changes (If-Match):
+    /// observed values, such as the number of running tasks, change without it, so it must never lead to a 304.
+    /// </param>
+    public void One<T>(string pattern, string summary, Func<HttpContext, Snapshot, (T Item, string? ETag)> read, JsonTypeInfo<T> type) =>
+        One(AccessLevel.Read, pattern, summary, read, type);
+
+    public void One<T>(AccessLevel access, string pattern, string summary, Func<HttpContext, Snapshot, (T Item, string? ETag)> read, JsonTypeInfo<T> type) =>
+        Map([HttpMethods.Get], pattern, new RouteMetadata(access, summary) { Response = typeof(T), Problems = NamedIn(pattern) }, http =>
+        {
+            var (item, etag) = read(http, api.Store.Current);
+            http.Response.Headers.ETag = etag;
+            return WriteAsync(http, item, type);
+        });
+
+    /// <summary>Like <c>One</c>, for responses that are cached in serialized form.</summary>
+    public void Page(string pattern, string summary, Type type, Func<HttpContext, Snapshot, (byte[] Page, string ETag)> read) =>
+        Map([HttpMethods.Get], pattern, new RouteMetadata(AccessLevel.Read, summary) { Response = type, Problems = NamedIn(pattern) }, http =>
+        {
+            var (page, etag) = read(http, api.Store.Current);
+            http.Response.Headers.ETag = etag;
+            return WriteAsync(http, new ApiResponse(StatusCodes.Status200OK, page));
+        });
+
+    public void Read<T>(
+        string pattern, string summary, Func<HttpContext, CancellationToken, Task<T>> read, JsonTypeInfo<T> type, params (string, string)[] query) =>
+        Read(AccessLevel.Read, StackScopedRoleAccess.None, pattern, summary, read, type, query);
+
+    public void Read<T>(
+        AccessLevel access, StackScopedRoleAccess use, string pattern, string summary, Func<HttpContext, CancellationToken, Task<T>> read, JsonTypeInfo<T> type, params (string, string)[] query) =>
+        Map([HttpMethods.Get], pattern, new RouteMetadata(access, summary) { ForStacks = use, Response = typeof(T), Query = query, Problems = query.Length > 0 ? [404, 409] : NamedIn(pattern) }, async http =>
+            await WriteAsync(http, await read(http, http.RequestAborted), type));
+
+    /// <summary>Maps a response whose query names nothing, so that only the path can be wrong about a name.</summary>
+    public void Read<T>(string pattern, string summary, Func<HttpContext, T> read, JsonTypeInfo<T> type, params (string, string)[] query) =>
+        Map([HttpMethods.Get], pattern, new RouteMetadata(AccessLevel.Read, summary) { Response = typeof(T), Query = query, Problems = NamedIn(pattern) }, http =>
+            WriteAsync(http, read(http), type));
+
+    /// <summary>Maps a change that creates a deployment.</summary>
+    /// <param name="headers">In addition to those that every change reads.</param>
+    public void Change<TRequest>(
+        string method,
+        string pattern,
+        string summary,
+        Func<MutatingApiRequest, ValueTask<StackChangeReport>> change,
+        IReadOnlyList<(string, string)>? headers = null,
+        params (string, string)[] query) =>
+        Answer(
+            method,
+            pattern,
+            new RouteMetadata(AccessLevel.Write, summary)
+            {
+                Query = query,
+                Headers = [("Prefer", "return=minimal: the plan in the response only names the stack, which saves seconds for ten thousand tasks. A dry run ignores it."), .. headers ?? []],
+                Request = typeof(TRequest) == typeof(EmptyRequestBody) ? null : typeof(TRequest),
+                Response = typeof(StackChangeResponse),
+            },
+            async request => ChangeResponseMapper.Of(await change(request), request.WantsMinimum));
+
+    /// <summary>
+    /// Maps any other change. Like all changes, it must respect <see cref="MutatingApiRequest.IsDryRun"/> and
+    /// <c>If-Match</c>.
+    /// </summary>
+    public void Answer(string method, string pattern, RouteMetadata rule, Func<MutatingApiRequest, Task<ApiResponse>> change) =>
+        Map(
+            [method],
+            pattern,
+            rule with { Query = [.. ChangeQuery, .. rule.Query], Headers = [.. ChangeHeaders, .. rule.Headers], Problems = ChangeProblems },
+            http => AnswerAsync(http, rule, change));
+
+    /// <summary>Maps a response that may continue until the client disconnects.</summary>
+    public void Stream(string pattern, RouteMetadata rule, Func<HttpContext, CancellationToken, Task> stream, params string[] methods) =>
+        Map(methods.Length > 0 ? methods : [HttpMethods.Get], pattern, rule, async http =>
+        {
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
+            try
+            {
+                await stream(http, ending.Token);
+            }
+            catch (OperationCanceledException) when (ending.IsCancellationRequested)
+            {
+                // Aborted, not ended: the client notices that there is more, and reconnects.
+                http.Abort();
+            }
+        });
+
+    /// <summary>
+    /// Maps a route of the worker link. It is not part of the documented API: workers of one release talk to managers
+    /// of the same and the next release.
+    /// </summary>
+    public void Link(string method, string pattern, AccessLevel access, string summary, Func<HttpContext, CancellationToken, Task> answer) =>
+        Stream(pattern, new RouteMetadata(access, summary) { IsLink = true }, answer, method);
+
+    public static async Task WriteAsync<T>(HttpContext http, T value, JsonTypeInfo<T> type)
+    {
+        http.Response.ContentType = "application/json";
+        await JsonSerializer.SerializeAsync(http.Response.BodyWriter, value, type, http.RequestAborted);
+    }
+
+    private static RouteMetadata ListRule<T>(string summary, int[] problems, (string, string)[] query) => new(AccessLevel.Read, summary)
+    {
+        Query = [.. query, .. WatchQuery],
+        Headers = WatchHeaders,
+        CanWatch = true,
+        ForStacks = StackScopedRoleAccess.Filtered,
+        Problems = [.. problems, 410],
+        Response = typeof(ListResponse<T>),
+    };
+
+    // A stack has one name; other objects can be given by part of their name, which may be ambiguous.
+    private static int[] NamedIn(string pattern) => pattern.Contains("{service}", StringComparison.Ordinal)
+        || pattern.Contains("{task}", StringComparison.Ordinal) || pattern.Contains("{node}", StringComparison.Ordinal)
+        ? [404, 409]
+        : pattern.Contains('{') ? [404] : [];
+
+    private async Task AnswerAsync(HttpContext http, RouteMetadata rule, Func<MutatingApiRequest, Task<ApiResponse>> change)
+    {
+        var request = await MutatingApiRequest.ReadAsync(http);
+        if (rule.Request is null)
+            request.RefuseBody();
+        await WriteAsync(http, await repeats.OnceAsync(request, async () =>
+        {
+            using var turn = await changes.BeginAsync(rule.IsExclusive, request.Aborted);
+            return await change(request);
+        }));
+    }
+
+    private static Task WriteAsync(HttpContext http, ApiResponse answer)
+    {
+        http.Response.StatusCode = answer.Status;
+        if (answer.Body.Length == 0)
+            return Task.CompletedTask;
+        http.Response.ContentType = answer.ContentType;
+        http.Response.Headers.ContentLength = answer.Body.Length;
+        return http.Response.Body.WriteAsync(answer.Body, http.RequestAborted).AsTask();
+    }
+
+    // OpenAPI looks for the method behind a route; a plain delegate avoids compiling forty handlers at startup.
+    private void Map(string[] methods, string pattern, RouteMetadata rule, RequestDelegate handler)
+    {
+        var name = string.Create(CultureInfo.InvariantCulture, $"{methods[0]} {pattern}");
+        routes.MapMethods(pattern, methods, handler).WithMetadata([rule, handler.Method, .. rule.Described()]).WithDisplayName(name);
+    }
+}

@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Model.Api;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>Maps the outcome of a change to an HTTP response.</summary>
+internal static class ChangeResponseMapper
+{
+    /// <param name="isMinimal">The client does not need to know what changes.</param>
+    public static ApiResponse Of(StackChangeReport report, bool isMinimal) => report.Outcome switch
+    {
+        StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged => Answer(report, isMinimal),
+        StackChangeOutcome.NotFound(var reason) => throw ApiProblemFactory.NotFound(reason),
+        StackChangeOutcome.Conflict(var reason) => throw ApiProblemFactory.Conflict(reason),
+        StackChangeOutcome.PreconditionFailed(var reason) => throw ApiProblemFactory.PreconditionFailed(reason),
+        StackChangeOutcome.Rejected { Problems: { Count: > 1 } problems } => throw ApiProblemFactory.Refused(problems),
+        StackChangeOutcome.Rejected(var reason) => throw ApiProblemFactory.Refused(reason),
+        StackChangeOutcome.Forbidden(var reason) => throw ApiProblemFactory.Forbidden(reason),
+        StackChangeOutcome.InvalidCompose(var problems) => throw ApiProblemFactory.InvalidCompose(problems),
+        _ => throw new UnreachableException($"Unexpected result of the change: {report.Outcome}."),
+    };
+
+    /// <exception cref="ApiProblemException">Nothing was changed.</exception>
+    public static T Done<T>(ObjectChangeOutcome<T> outcome) => outcome switch
+    {
+        ObjectChangeOutcome<T>.Succeeded(var item) => item,
+        ObjectChangeOutcome<T>.NotFound(var reason) => throw ApiProblemFactory.NotFound(reason),
+        ObjectChangeOutcome<T>.PreconditionFailed(var reason) => throw ApiProblemFactory.PreconditionFailed(reason),
+        ObjectChangeOutcome<T>.LoginFailed(var reason) => throw ApiProblemFactory.LoginFailed(reason),
+        ObjectChangeOutcome<T>.Rejected(var reason) => throw ApiProblemFactory.Refused(reason),
+        ObjectChangeOutcome<T>.Forbidden(var reason) => throw ApiProblemFactory.Forbidden(reason),
+        _ => throw new UnreachableException($"Unexpected result of the change: {outcome}."),
+    };
+
+    private static ApiResponse Answer(StackChangeReport report, bool isMinimal)
+    {
+        var plan = report.Plan(isMinimal) ?? throw new UnreachableException("A successful change has no plan.");
+        var warnings = report.Warnings.Union(report.Outcome.Warnings);
+        List<string> notes = report.Outcome is StackChangeOutcome.Unchanged { Reason: { } reason } ? [.. warnings, reason] : [.. warnings];
+        var answer = new StackChangeResponse(report.DeploymentId, report.Revision.ToString(), plan, notes);
+        var status = report.DeploymentId is null ? 200 : 202;
+        return new ApiResponse(status, JsonSerializer.SerializeToUtf8Bytes(answer, ApiJsonContext.Default.StackChangeResponse));
+    }
+}

@@ -1,0 +1,24 @@
+namespace Gantry.Manager.Transport;
+
+/// <summary>Passes what a client sends on to a worker, while the worker's answers go back.</summary>
+internal static class ClientUploadRelay
+{
+    private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
+
+    /// <param name="answerAsync">Passes on the answers, up to the last one. Cancelled when the client leaves without it.</param>
+    public static async Task PassAsync(Stream client, Stream worker, Func<CancellationToken, Task> answerAsync, TimeProvider time, CancellationToken ct)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var sending = client.CopyToAsync(worker, ending.Token);
+        var answering = answerAsync(ending.Token);
+
+        // When one of them ends, the other does so soon: a client closes after the last answer, and a worker that takes no more says
+        // why. Cancelling the read at once would abort the connection, and with it the answer.
+        await Task.WhenAny(sending, answering);
+        await Task.WhenAny(Task.WhenAll(sending, answering), Task.Delay(EndsWithin, time, ct));
+        await ending.CancelAsync();
+        await Task.WhenAll(sending, answering).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (answering.IsFaulted)
+            await answering;
+    }
+}

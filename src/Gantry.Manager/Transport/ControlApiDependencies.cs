@@ -1,0 +1,34 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>The parts of the server that the control API is built on.</summary>
+/// <param name="Managers">Addresses of the managers for workers, <c>https://host:port</c>.</param>
+internal sealed record ControlApiDependencies(
+    StateStore Store,
+    WorkerStreamOpener Streams,
+    ServerRuntimeStatus System,
+    ClusterCertificateAuthority Authority,
+    IManagerClient Link,
+    NodeResourceUsageCache Usages,
+    Func<IReadOnlyList<string>> Managers,
+    TimeProvider Time);
+
+/// <summary>What the server knows about itself.</summary>
+/// <param name="NodeId">This server's own node; null until its worker has connected, and when it has none.</param>
+/// <param name="Checks">Health checks: the store, the worker's session, the engine.</param>
+internal sealed record ServerRuntimeStatus(
+    string Version,
+    string StoreBackend,
+    DateTimeOffset StartedAt,
+    Func<NodeId?> NodeId,
+    Func<CancellationToken, Task<IReadOnlyList<ServerSelfCheckResult>>> Checks)
+{
+    /// <summary>Returns where browsers find the web UI.</summary>
+    public Func<string> PageAddress { get; init; } = () => "";
+}

@@ -1,0 +1,78 @@
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>Streams one list to one client: first the whole list, then changes, until the client or the server ends it.</summary>
+internal sealed class ListWatchStream<T>(WatchableList<T> feed, StateStore store, TimeProvider time)
+    where T : class
+{
+    /// <summary>Proxies close a connection that is idle for a minute.</summary>
+    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
+
+    // Items that were sent to the client and not reported as removed since.
+    private readonly HashSet<string> _known = [];
+    private bool _knowsAll;
+
+    /// <exception cref="RevisionCompactedException">The client was disconnected for too long: nothing was sent.</exception>
+    public async Task RunAsync(HttpContext http, ClusterRevision? after, CancellationToken ct)
+    {
+        var events = new ServerSentEventWriter(http.Response);
+        var at = after ?? store.Current.Revision;
+        if (after is { } resumed)
+            store.ChangesAfter(resumed);
+
+        events.Begin();
+        if (after is null)
+            at = await SendListAsync(events, ct);
+        await events.FlushAsync(ct);
+
+        // A client that is too slow is disconnected; when it reconnects, it is told that its revision is gone.
+        while (true)
+            at = await StepAsync(events, at, ct);
+    }
+
+    private async Task<ClusterRevision> SendListAsync(ServerSentEventWriter events, CancellationToken ct)
+    {
+        var state = store.Current;
+        var items = feed.List(state).ToList();
+        _known.UnionWith(items.Select(feed.IdOf));
+        _knowsAll = true;
+        await events.SendListAsync(state.Revision, new ListResponse<T>(items, state.Revision.ToString()), feed.ListType, ct);
+        return state.Revision;
+    }
+
+    private async Task<ClusterRevision> StepAsync(ServerSentEventWriter events, ClusterRevision at, CancellationToken ct)
+    {
+        if (!await store.ChangedWithinAsync(at, KeepAlive, time, ct))
+        {
+            await events.KeepAliveAsync(at, ct);
+            return at;
+        }
+
+        // Several commits since the last check are merged into one event per item: only the newest state counts.
+        var sets = store.ChangesAfter(at);
+        var state = store.Current;
+        if (sets.Count == 0)
+            return at;
+        at = sets[^1].Revision;
+        var touched = sets.SelectMany(s => s.Changes).SelectMany(c => feed.Touched(state, c)).Distinct();
+        var changes = touched.Select(id => ChangeOf(state, id, at)).OfType<WatchEvent<T>>().ToList();
+        await events.SendChangesAsync(at, changes, feed.ChangeType, ct);
+        await events.FlushAsync(ct);
+        return at;
+    }
+
+    private WatchEvent<T>? ChangeOf(Snapshot state, string id, ClusterRevision at)
+    {
+        if (feed.Find(state, id) is { } item)
+        {
+            _known.Add(id);
+            return new WatchEvent<T>("put", id, at.ToString(), item);
+        }
+
+        // A client that resumed may know the item from before.
+        return _known.Remove(id) || !_knowsAll ? new WatchEvent<T>("removed", id, at.ToString(), null) : null;
+    }
+}

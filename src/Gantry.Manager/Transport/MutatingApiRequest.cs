@@ -1,0 +1,146 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Users;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>
+/// A request that changes something. Its body is read completely, because repeated requests are recognized by their
+/// bytes.
+/// </summary>
+internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
+{
+    private const int LongestKey = 255;
+    private const int BufferBytes = 64 * 1024;
+
+    /// <summary>
+    /// How much of an oversized body is read and discarded: a client that is disconnected while sending sees a broken
+    /// pipe and never reads the error.
+    /// </summary>
+    private const long MostBytesHeardOut = 2 * RequestParser.MostBodyBytes;
+
+    public CancellationToken Aborted => Http.RequestAborted;
+
+    public bool IsDryRun => Http.QueryFlag("dryRun");
+
+    /// <summary>RFC 7240.</summary>
+    public bool WantsMinimum => Http.Request.Headers["Prefer"].Any(p => p?.Contains("return=minimal", StringComparison.Ordinal) == true);
+
+    public Actor Actor => Caller.Actor;
+
+    /// <exception cref="InvalidOperationException">The route is public, so there is no caller. Changes are never public.</exception>
+    public Caller Caller => Http.Caller;
+
+    /// <summary>Null when the client sent none.</summary>
+    public string? IdempotencyKey
+    {
+        get
+        {
+            var key = Http.Request.Headers["Idempotency-Key"].ToString();
+            if (key.Length > LongestKey)
+                throw ApiProblemFactory.InvalidRequest($"The Idempotency-Key has {key.Length} characters; the limit is {LongestKey}.");
+            return key.Length > 0 ? key : null;
+        }
+    }
+
+    /// <summary>A hash of everything that identifies the request.</summary>
+    public string Fingerprint
+    {
+        get
+        {
+            var request = Http.Request;
+            using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+            var head = $"{request.Method}\n{request.Path}\n{request.QueryString}\n{request.Headers.IfMatch}\n{request.Headers.IfNoneMatch}\n";
+            hash.AppendData(Encoding.UTF8.GetBytes(head));
+            hash.AppendData(Body.Span);
+            return Convert.ToHexStringLower(hash.GetHashAndReset());
+        }
+    }
+
+    public StackEtagPrecondition StackCondition => new(Seen, MustExist, MustBeNew);
+
+    public ExistencePrecondition ExistenceCondition => new(MustExist, MustBeNew);
+
+    public ServiceEtagPrecondition ServiceCondition => new(SeenRevision("service"));
+
+    public NodeEtagPrecondition NodeCondition => new(Seen);
+
+    public ClusterEtagPrecondition ClusterCondition => new(SeenRevision("cluster"));
+
+    public JoinTokenEtagPrecondition JoinTokenCondition => new(SeenRevision("join token"));
+
+    public RegistryLoginEtagPrecondition RegistryCondition => new(SeenRevision("registry"), MustBeNew);
+
+    public SecretEtagPrecondition SecretCondition => new(Seen, MustBeNew);
+
+    /// <summary>The ETag in <c>If-Match</c>; null when none was given.</summary>
+    private string? Seen => ETagText(Http.Request.Headers.IfMatch.ToString());
+
+    private bool MustExist => Http.Request.Headers.IfMatch.ToString() == "*";
+
+    private bool MustBeNew => Http.Request.Headers.IfNoneMatch.ToString() == "*";
+
+    /// <summary>Refuses <c>If-Match</c> for objects without an ETag, instead of silently ignoring it.</summary>
+    public void RefuseCondition(string thing)
+    {
+        if (Seen is not null)
+            throw ApiProblemFactory.PreconditionFailed($"{thing} has no ETag: send the request without If-Match.");
+    }
+
+    public T Read<T>() => RequestParser.Read<T>(Body);
+
+    /// <summary>Refuses a body on routes that take none, instead of silently ignoring it.</summary>
+    public void RefuseBody()
+    {
+        if (Body.Span[Ascii.Trim(Body.Span)] is not ([] or [(byte)'{', (byte)'}']))
+            throw ApiProblemFactory.InvalidRequest($"{Http.Request.Method} {Http.Request.Path} does not accept a body; it only uses the path and the headers.");
+    }
+
+    public static async Task<MutatingApiRequest> ReadAsync(HttpContext http)
+    {
+        var length = http.Request.ContentLength;
+        if (length > MostBytesHeardOut)
+            throw TooLarge();
+        if (http.Features.Get<Caller>() is not null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+            limit.MaxRequestBodySize = MostBytesHeardOut;
+        using var body = new MemoryStream((int)Math.Min(length ?? 0, RequestParser.MostBodyBytes));
+        var buffer = new byte[BufferBytes];
+        long total = 0;
+        while (await http.Request.Body.ReadAsync(buffer, http.RequestAborted) is > 0 and var count)
+        {
+            total += count;
+            if (total <= RequestParser.MostBodyBytes)
+                await body.WriteAsync(buffer.AsMemory(0, count), http.RequestAborted);
+        }
+
+        if (total > RequestParser.MostBodyBytes)
+            throw TooLarge();
+        var bytes = body.ToArray();
+        return http.Features.Get<RequestSignature>() is { } signature && signature.Body != RequestSignature.HashOf(bytes)
+            ? throw ApiProblemFactory.Unauthorized("The request body does not match the signature.")
+            : new MutatingApiRequest(http, bytes);
+    }
+
+    private ClusterRevision? SeenRevision(string thing)
+    {
+        if (Seen is not { } text)
+            return null;
+        return ClusterRevision.TryParse(text, out var revision)
+            ? revision
+            : throw ApiProblemFactory.PreconditionFailed($"If-Match '{text}' is not a valid ETag of a {thing}. Use the ETag that the server returned for the {thing}.");
+    }
+
+    private static BadHttpRequestException TooLarge() => new("Too large", StatusCodes.Status413PayloadTooLarge);
+
+    private static string? ETagText(string header)
+    {
+        if (header.Contains(',', StringComparison.Ordinal))
+            throw ApiProblemFactory.InvalidRequest($"If-Match contains several ETags ({header}). Send only the ETag that the server returned for the object.");
+        return header is "" or "*" ? null : header.Replace("W/", "", StringComparison.Ordinal).Trim('"', ' ');
+    }
+}

@@ -1,0 +1,108 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>Turns every failure of a request into a problem document: never an empty response, never a stack trace.</summary>
+internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseMiddleware> log)
+{
+    private const int ClientClosedRequest = 499;
+
+    public async Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        try
+        {
+            await next(http);
+            if (!http.Response.HasStarted && http.Response.ContentLength is null && BareStatus(http) is { } bare)
+                await WriteAsync(http, bare);
+        }
+        catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
+        {
+            // The client has disconnected: there is nobody to respond to.
+            if (!http.Response.HasStarted)
+                http.Response.StatusCode = ClientClosedRequest;
+        }
+        catch (Exception failure)
+        {
+            // Last resort for every request: whatever failed, the client gets a response with an error code.
+            if (!http.Response.HasStarted)
+            {
+                await WriteAsync(http, ProblemOf(http, failure));
+                return;
+            }
+
+            // A normal end would suggest that the response is complete.
+            LogBroken(http.Request.Path, failure.Message);
+            http.Abort();
+        }
+    }
+
+    public static Task WriteAsync(HttpContext http, ApiProblem problem)
+    {
+        var response = http.Response;
+        response.StatusCode = problem.Status;
+        if (problem.Status == StatusCodes.Status401Unauthorized && problem.Code == "unauthorized")
+            response.Headers.WWWAuthenticate = "Bearer";
+        var body = JsonSerializer.SerializeToUtf8Bytes(problem, ApiJsonContext.Default.ApiProblem);
+        response.ContentType = "application/problem+json";
+        response.ContentLength = body.Length;
+        return HttpMethods.IsHead(http.Request.Method) ? Task.CompletedTask : response.Body.WriteAsync(body, http.RequestAborted).AsTask();
+    }
+
+    private static ApiProblem? BareStatus(HttpContext http) => http.Response.StatusCode switch
+    {
+        404 => ApiProblemFactory.NotFound($"{http.Request.Path} not found. All paths are in /openapi/v1.json on the telemetry address (port 4002).").Problem,
+        405 => ApiProblemFactory.MethodNotAllowed($"{http.Request.Path} does not support {http.Request.Method}; it supports {http.Response.Headers.Allow}.").Problem,
+        415 => ApiProblemFactory.UnsupportedMediaType().Problem,
+        >= 400 and var status => ApiProblemFactory.Of(status, "Bad request", "invalid_request", "The request is invalid.").Problem,
+        _ => null,
+    };
+
+    private ApiProblem ProblemOf(HttpContext http, Exception failure)
+    {
+        if ((ExplainRequestFailure(http, failure) ?? ExplainStoreFailure(failure)) is { } known)
+            return known.Problem;
+        LogFailed(http.Request.Method, http.Request.Path, failure);
+        return ApiProblemFactory.Internal().Problem;
+    }
+
+    private static ApiProblemException? ExplainRequestFailure(HttpContext http, Exception failure) => failure switch
+    {
+        ApiProblemException known => known,
+        JsonException => ApiProblemFactory.InvalidRequest($"Invalid body for {http.Request.Path}: {FirstSentence(failure.Message)}"),
+        BadHttpRequestException { StatusCode: 413 } => ApiProblemFactory.TooLarge($"The body is larger than the limit of {RequestParser.MostBodyBytes >> 20} MiB."),
+        BadHttpRequestException bad => ApiProblemFactory.Of(bad.StatusCode, "Bad request", "invalid_request", bad.Message),
+        WorkerConnectionException => ApiProblemFactory.WorkerUnreachable(failure.Message),
+        _ => null,
+    };
+
+    private static ApiProblemException? ExplainStoreFailure(Exception failure) => failure switch
+    {
+        RevisionCompactedException => ApiProblemFactory.RevisionGone(failure.Message),
+        StoreConflictException => ApiProblemFactory.Conflict($"{failure.Message} Read the latest version, then retry."),
+        StoreUnavailableException { Trouble: StoreFailureReason.Full } => ApiProblemFactory.StoreFull(failure.Message),
+        StoreUnavailableException => ApiProblemFactory.StoreUnavailable(failure.Message),
+        SecretsLockedException => ApiProblemFactory.SecretsLocked(failure.Message),
+        AuthenticationTagMismatchException => ApiProblemFactory.Refused("The request needs a stored value that cannot be decrypted. Run 'gantry health' to see which."),
+        _ => null,
+    };
+
+    // The rest names types and paths within the server.
+    private static string FirstSentence(string message)
+    {
+        var end = message.IndexOf(". ", StringComparison.Ordinal);
+        return end < 0 ? message : message[..(end + 1)];
+    }
+
+    [LoggerMessage(LogLevel.Error, "{Method} {Path} failed")]
+    private partial void LogFailed(string method, PathString path, Exception failure);
+
+    [LoggerMessage(LogLevel.Debug, "The response to {Path} was interrupted: {Reason}")]
+    private partial void LogBroken(PathString path, string reason);
+}

@@ -1,0 +1,46 @@
+using Gantry.Manager.Operations;
+using Microsoft.AspNetCore.Routing;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>What every route declares: who may use it, and its OpenAPI summary. A route without a rule is not served.</summary>
+internal sealed record RouteMetadata(AccessLevel Access, string Summary)
+{
+    /// <summary>Query parameters: name and meaning.</summary>
+    public IReadOnlyList<(string Name, string Meaning)> Query { get; init; } = [];
+
+    /// <summary>Request headers: name and meaning.</summary>
+    public IReadOnlyList<(string Name, string Meaning)> Headers { get; init; } = [];
+
+    /// <summary>Error statuses that it may return in addition to those of every route: 400, 401, 403 and 500.</summary>
+    public IReadOnlyList<int> Problems { get; init; } = [];
+
+    /// <summary>How callers may use it who have roles in single stacks only, if the URL names no stack or anything of one.</summary>
+    public StackScopedRoleAccess ForStacks { get; init; }
+
+    /// <summary>Whether it can respond with server-sent events on request.</summary>
+    public bool CanWatch { get; init; }
+
+    /// <summary>Used only between workers and managers: omitted from the OpenAPI document.</summary>
+    public bool IsLink { get; init; }
+
+    /// <summary>For changes: no other change runs at the same time.</summary>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>Null: no body.</summary>
+    public Type? Request { get; init; }
+
+    /// <summary>Null: not JSON.</summary>
+    public Type? Response { get; init; }
+
+    /// <summary>Content type of a successful response.</summary>
+    public string ContentType { get; init; } = "application/json";
+
+    /// <exception cref="InvalidOperationException">A route does not declare who may use it.</exception>
+    public static void RequireOnAllRoutes(IEndpointRouteBuilder routes)
+    {
+        var missing = routes.DataSources.SelectMany(s => s.Endpoints).Where(e => e.Metadata.GetMetadata<RouteMetadata>() is null).Select(e => e.DisplayName).ToList();
+        if (missing.Count > 0)
+            throw new InvalidOperationException($"API routes without a {nameof(RouteMetadata)}: {string.Join(", ", missing)}. Add one to each route to define who may use it.");
+    }
+}

@@ -1,0 +1,14 @@
+namespace Gantry.Manager.Transport;
+
+/// <summary>What callers with roles in single stacks may do on a route about more than one.</summary>
+internal enum StackScopedRoleAccess
+{
+    /// <summary>Nothing: it is about the whole cluster.</summary>
+    None,
+
+    /// <summary>They get an answer that contains only their stacks.</summary>
+    Filtered,
+
+    /// <summary>The same as others, if they have the role in any stack: it is needed for a deploy.</summary>
+    Any,
+}

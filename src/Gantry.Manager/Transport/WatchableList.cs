@@ -1,0 +1,37 @@
+using System.Text.Json.Serialization.Metadata;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>A list that can be watched.</summary>
+/// <param name="Find">Returns the item as the list shows it; null when the list does not contain it.</param>
+/// <param name="Touched">Ids of items that a change may have altered; extra ids do no harm.</param>
+internal sealed record WatchableList<T>(
+    Func<Snapshot, IEnumerable<T>> List,
+    Func<T, string> IdOf,
+    Func<Snapshot, string, T?> Find,
+    Func<Snapshot, ObjectChange, IEnumerable<string>> Touched,
+    JsonTypeInfo<ListResponse<T>> ListType,
+    JsonTypeInfo<WatchEvent<T>> ChangeType)
+    where T : class
+{
+    /// <summary>
+    /// Returns what a caller who has roles in single stacks may see of an item; null: nothing. Null: they may not use the list.
+    /// </summary>
+    public Func<Snapshot, T, Caller, T?>? PartFor { get; init; }
+
+    /// <exception cref="ApiProblemException">The caller may see nothing of it.</exception>
+    public WatchableList<T> For(Caller caller)
+    {
+        if (caller.Access >= AccessLevel.Read && (caller.Stack is null || PartFor is null))
+            return this;
+        var partFor = PartFor ?? throw ApiProblemFactory.Forbidden($"{caller.Name} only has access to the stacks {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))}, but this list covers the whole cluster.");
+        return this with
+        {
+            List = state => List(state).Select(item => partFor(state, item, caller)).OfType<T>(),
+            Find = (state, id) => Find(state, id) is { } item ? partFor(state, item, caller) : null,
+        };
+    }
+}

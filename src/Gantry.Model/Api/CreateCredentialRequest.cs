@@ -1,0 +1,14 @@
+using Gantry.Model.Users;
+
+namespace Gantry.Model.Api;
+
+/// <summary>Body of <c>POST /v1/credentials</c>.</summary>
+/// <param name="Name">What it is for.</param>
+/// <param name="User">Null: the caller. Others can only be named by an administrator.</param>
+/// <param name="Roles">Limits it. Empty: everything that the user may do.</param>
+/// <param name="LifeSeconds">60 to 63,072,000 (two years).</param>
+public sealed record CreateCredentialRequest(CredentialKind Kind, string Name, string? User = null, IReadOnlyList<RoleGrant>? Roles = null, int LifeSeconds = CreateCredentialRequest.DefaultLifeSeconds)
+{
+    /// <summary>90 days.</summary>
+    public const int DefaultLifeSeconds = 7_776_000;
+}

@@ -1,0 +1,13 @@
+namespace Gantry.Model.Api;
+
+/// <param name="Identity">Digest, or image id for an image that came from no registry; null while no node has reported it.</param>
+/// <param name="IsLocal">It came from no registry.</param>
+/// <param name="UsedBy">Full names of the services that run it.</param>
+public sealed record ImageItem(string Reference, string? Identity, bool IsLocal, IReadOnlyList<string> UsedBy)
+{
+    /// <summary>Size on disk, including layers shared with other images; 0 if no node has it.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>Names of the nodes that have it.</summary>
+    public IReadOnlyList<string> Nodes { get; init; } = [];
+}

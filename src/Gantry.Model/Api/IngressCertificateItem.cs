@@ -1,0 +1,22 @@
+using Gantry.Model.Certificates;
+
+namespace Gantry.Model.Api;
+
+/// <summary>A certificate for requests from outside, without its private key.</summary>
+/// <param name="Version">Counts renewals from 1; 0: there is none yet.</param>
+/// <param name="Hosts">The names in it.</param>
+/// <param name="ValidFrom">Null: there is none yet.</param>
+/// <param name="ValidUntil">As <paramref name="ValidFrom"/>.</param>
+/// <param name="Chain">The certificate and those between it and the root, PEM.</param>
+/// <param name="Problem">Why it could not be obtained or renewed; null: no problem.</param>
+/// <param name="RetryAt">The next attempt after a problem.</param>
+public sealed record IngressCertificateItem(
+    string Name,
+    IngressCertificateSource Source,
+    int Version,
+    IReadOnlyList<string> Hosts,
+    DateTimeOffset? ValidFrom,
+    DateTimeOffset? ValidUntil,
+    string Chain,
+    string? Problem,
+    DateTimeOffset? RetryAt);

@@ -1,0 +1,9 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Model.Api;
+
+/// <summary>A join token as shown in lists: the token text is only returned when it is created.</summary>
+/// <param name="IsOpen">Whether a machine can still join with it.</param>
+public sealed record JoinTokenItem(
+    JoinTokenId Id, NodeRole Role, int UsesLeft, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt, string CreatedBy, bool IsOpen);

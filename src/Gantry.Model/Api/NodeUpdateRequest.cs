@@ -1,0 +1,15 @@
+using System.Text.Json.Serialization;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Model.Api;
+
+/// <summary>Body of <c>POST /v1/nodes/{id}/update</c>. Null leaves a setting unchanged.</summary>
+public sealed record NodeUpdateRequest(
+    NodeAvailability? Availability = null,
+    IReadOnlyDictionary<string, string>? LabelAdd = null,
+    IReadOnlyList<string>? LabelRemove = null)
+{
+    /// <summary>Drains the node even if services stop because their volumes are on it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Force { get; init; }
+}

@@ -1,0 +1,7 @@
+using Gantry.Model.Users;
+
+namespace Gantry.Model.Api;
+
+/// <summary>Body of <c>PUT /v1/groups/{group}</c>.</summary>
+/// <param name="AllowRules">Replace those that the group has. Null: none.</param>
+public sealed record PutUserGroupRequest(IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string>? AllowRules = null);

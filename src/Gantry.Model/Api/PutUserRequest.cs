@@ -1,0 +1,11 @@
+using Gantry.Model.Users;
+
+namespace Gantry.Model.Api;
+
+/// <summary>Body of <c>PUT /v1/users/{user}</c>. Null leaves a value of an existing user unchanged.</summary>
+/// <param name="Roles">A new user needs one here or in a group.</param>
+/// <param name="Password">At least 10 characters.</param>
+/// <param name="AllowAdd">Allow rules to add, such as <c>cap_add=NET_ADMIN</c>.</param>
+/// <param name="AllowRemove">Allow rules to remove; the user must have them.</param>
+public sealed record PutUserRequest(
+    IReadOnlyList<RoleGrant>? Roles = null, IReadOnlyList<string>? Groups = null, string? Password = null, IReadOnlyList<string>? AllowAdd = null, IReadOnlyList<string>? AllowRemove = null);

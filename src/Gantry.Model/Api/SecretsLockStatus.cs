@@ -1,0 +1,5 @@
+namespace Gantry.Model.Api;
+
+/// <param name="Locked">Nobody has given the passphrase since the server started: what needs secrets waits or is refused.</param>
+/// <param name="HasPassphrase">Every start needs the passphrase.</param>
+public sealed record SecretsLockStatus(bool Locked, bool HasPassphrase);

@@ -1,0 +1,15 @@
+namespace Gantry.Model.Api;
+
+/// <summary>Response of <c>GET /v1/system</c>.</summary>
+public sealed record ServerStatus(
+    string Version,
+    string ClusterId,
+    string NodeName,
+    string Revision,
+    DateTimeOffset StartedAt,
+    string EngineVersion,
+    string StoreBackend,
+    IReadOnlyList<ServerSelfCheckResult> Checks);
+
+/// <param name="Problem">What is wrong and what to do; null when the check passes.</param>
+public sealed record ServerSelfCheckResult(string Name, string? Problem, string? Detail = null);

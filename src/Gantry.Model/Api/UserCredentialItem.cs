@@ -1,0 +1,10 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Users;
+
+namespace Gantry.Model.Api;
+
+/// <summary>A session, token or access key, without its secret.</summary>
+/// <param name="Roles">Empty: everything that the user may do.</param>
+/// <param name="LastUsedAt">Accurate to a few minutes. Null: never.</param>
+public sealed record UserCredentialItem(
+    CredentialId Id, CredentialKind Kind, string User, string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt, DateTimeOffset? LastUsedAt);

@@ -1,0 +1,5 @@
+namespace Gantry.Model.Api;
+
+/// <param name="Items">One for each volume and node.</param>
+/// <param name="Missing">Names of nodes that did not answer.</param>
+public sealed record VolumeDiskUsageResponse(IReadOnlyList<Volumes.VolumeDiskUsage> Items, IReadOnlyList<string> Missing);

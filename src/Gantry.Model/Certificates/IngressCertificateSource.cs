@@ -1,0 +1,25 @@
+using System.Text.Json.Serialization;
+using Gantry.Model.Json;
+
+namespace Gantry.Model.Certificates;
+
+[JsonConverter(typeof(TolerantEnumConverter<IngressCertificateSource>))]
+public enum IngressCertificateSource
+{
+    Unrecognized = -1,
+
+    /// <summary>A user stored it, and renews it.</summary>
+    File,
+
+    /// <summary>From an ACME server.</summary>
+    Acme,
+
+    /// <summary>Signed by <see cref="Authority"/>.</summary>
+    Internal,
+
+    /// <summary>The cluster's CA for web servers. Not the one for nodes: whoever holds a key signed by it must not pass for a manager.</summary>
+    Authority,
+
+    /// <summary>The key of the account with an ACME server; it has no certificate.</summary>
+    AcmeAccount,
+}

@@ -1,0 +1,8 @@
+namespace Gantry.Model.Events;
+
+/// <summary>Who changes something.</summary>
+/// <param name="Address">As in <see cref="ClusterEvent"/>; null when it is not known.</param>
+public sealed record Actor(string Name, string? Address = null)
+{
+    public override string ToString() => Name;
+}

@@ -1,0 +1,15 @@
+using System.Text.Json.Serialization;
+
+namespace Gantry.Model.Ids;
+
+[JsonConverter(typeof(EntityIdJsonConverter<CredentialId>))]
+public readonly record struct CredentialId(RandomId Value) : IEntityId<CredentialId>
+{
+    public static CredentialId From(RandomId value) => new(value);
+
+    public static CredentialId Parse(string text) => new(RandomId.Parse(text));
+
+    public int CompareTo(CredentialId other) => Value.CompareTo(other.Value);
+
+    public override string ToString() => Value.ToString();
+}

@@ -1,0 +1,15 @@
+using System.Text.Json.Serialization;
+
+namespace Gantry.Model.Ids;
+
+[JsonConverter(typeof(EntityIdJsonConverter<NodeId>))]
+public readonly record struct NodeId(RandomId Value) : IEntityId<NodeId>
+{
+    public static NodeId From(RandomId value) => new(value);
+
+    public static NodeId Parse(string text) => new(RandomId.Parse(text));
+
+    public int CompareTo(NodeId other) => Value.CompareTo(other.Value);
+
+    public override string ToString() => Value.ToString();
+}

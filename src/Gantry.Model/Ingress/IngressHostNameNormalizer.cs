@@ -1,0 +1,23 @@
+using System.Text.RegularExpressions;
+
+namespace Gantry.Model.Ingress;
+
+/// <summary>The host names of routes. Upper case and a dot at the end make no difference, as in DNS.</summary>
+public static partial class IngressHostNameNormalizer
+{
+    private const int LongestName = 253;
+
+    public static string Normalize(string host)
+    {
+        var name = host.EndsWith('.') ? host[..^1] : host;
+        return name.AsSpan().ContainsAnyInRange('A', 'Z') ? name.ToLowerInvariant() : name;
+    }
+
+    public static bool IsWildcard(string host) => host.StartsWith("*.", StringComparison.Ordinal);
+
+    /// <param name="host">Normalized. A name, an IPv4 address, or <c>*.</c> before a name.</param>
+    public static bool IsValid(string host) => host.Length <= LongestName && Pattern().IsMatch(host);
+
+    [GeneratedRegex(@"\A(\*\.)?[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?(\.[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?)*\z")]
+    private static partial Regex Pattern();
+}

@@ -1,0 +1,7 @@
+namespace Gantry.Model.Secrets;
+
+public static class SecretKindNames
+{
+    /// <summary>The word for people: <c>secret</c> or <c>config</c>.</summary>
+    public static string Of(SecretKind kind) => kind switch { SecretKind.Config => "config", SecretKind.Certificate => "certificate", SecretKind.Secret or SecretKind.Unrecognized or _ => "secret" };
+}

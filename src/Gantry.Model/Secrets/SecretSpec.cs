@@ -1,0 +1,29 @@
+using System.Collections.ObjectModel;
+
+namespace Gantry.Model.Secrets;
+
+/// <summary>
+/// A secret that files declare, and the source of its value: one of a file, a variable, a plug-in, or the cluster. The value
+/// itself is never stored here.
+/// </summary>
+/// <param name="Name">Name in the cluster: <c>STACK_KEY</c>, or as given in the file.</param>
+/// <param name="External">It exists already, and is not created or removed with a stack.</param>
+public sealed record SecretSpec(string Name, bool External = false)
+{
+    /// <summary>Path as written in the file, relative to the project folder.</summary>
+    public string? File { get; init; }
+
+    /// <summary>Name of an environment variable of the user who deploys.</summary>
+    public string? Environment { get; init; }
+
+    /// <summary>Name of the Docker plug-in that has the value.</summary>
+    public string? Driver { get; init; }
+
+    /// <summary>For <see cref="Driver"/>. Null: none.</summary>
+    public IReadOnlyDictionary<string, string>? DriverOptions { get; init; }
+
+    /// <summary>Expands templates in the value for each task: <c>golang</c>. Null leaves the value unchanged.</summary>
+    public string? TemplateDriver { get; init; }
+
+    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+}

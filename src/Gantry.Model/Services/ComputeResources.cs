@@ -1,0 +1,8 @@
+namespace Gantry.Model.Services;
+
+/// <summary>Resources reserved, or a limit on them. Zero means no reservation, or no limit.</summary>
+/// <param name="CpuNanos">Billionths of a core.</param>
+public sealed record ComputeResources(long CpuNanos = 0, long MemoryBytes = 0, long Pids = 0)
+{
+    public static readonly ComputeResources None = new();
+}

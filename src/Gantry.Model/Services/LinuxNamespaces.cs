@@ -1,0 +1,37 @@
+namespace Gantry.Model.Services;
+
+/// <summary>
+/// Which kernel namespaces a container shares. Null uses the engine's default. Network, pid and ipc may also be
+/// <c>service:NAME</c>: that of the task in the same slot of another service. A deploy refuses <c>container:NAME</c>.
+/// </summary>
+public sealed record LinuxNamespaces
+{
+    /// <summary><c>host</c>, <c>none</c> or <c>bridge</c>: the engine's own networks, instead of a network of the cluster.</summary>
+    public string? Network { get; init; }
+
+    /// <summary><c>host</c>; the engine treats any other text as its default.</summary>
+    public string? Pid { get; init; }
+
+    /// <summary><c>host</c>, <c>private</c>, <c>shareable</c> or <c>none</c>.</summary>
+    public string? Ipc { get; init; }
+
+    /// <summary><c>host</c>; the engine treats any other text as its default.</summary>
+    public string? Uts { get; init; }
+
+    /// <summary><c>host</c>; the engine treats any other text as its default.</summary>
+    public string? User { get; init; }
+
+    /// <summary><c>host</c> or <c>private</c>.</summary>
+    public string? Cgroup { get; init; }
+
+    /// <summary>The service with which it shares at least one of them; null: none.</summary>
+    public string? OfService => new[] { Network, Pid, Ipc }.Select(ServiceIn).FirstOrDefault(name => name is not null);
+
+    /// <summary>The same, with each <c>service:NAME</c> replaced.</summary>
+    /// <param name="container">Name of the container that runs for that service.</param>
+    public LinuxNamespaces Joining(string container) => this with { Network = Joined(Network, container), Pid = Joined(Pid, container), Ipc = Joined(Ipc, container) };
+
+    private static string? Joined(string? mode, string container) => ServiceIn(mode) is null ? mode : $"container:{container}";
+
+    private static string? ServiceIn(string? mode) => mode?.StartsWith("service:", StringComparison.Ordinal) == true ? mode["service:".Length..] : null;
+}

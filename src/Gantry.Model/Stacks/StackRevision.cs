@@ -1,0 +1,40 @@
+using Gantry.Model.Networks;
+using Gantry.Model.Secrets;
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Model.Stacks;
+
+/// <summary>
+/// The content of one deploy: the bundle and everything that was read from it. This is all that a deploy commits;
+/// services, networks and tasks are derived from it.
+/// </summary>
+/// <param name="Bundle">The <see cref="Bundle"/> as JSON, compressed and encrypted: variables may hold secrets.</param>
+/// <param name="Prune">False keeps services that the file no longer names.</param>
+public sealed record StackRevision(
+    string Stack,
+    int Number,
+    byte[] Bundle,
+    IReadOnlyList<ServiceSpec> Services,
+    IReadOnlyList<NetworkSpec> Networks,
+    IReadOnlyList<VolumeSpec> Volumes,
+    DateTimeOffset CreatedAt,
+    string CreatedBy,
+    bool Prune = true)
+    : IEncryptedObject
+{
+    /// <summary>The revision that <c>stack rollback</c> has copied into this one. Null: it was deployed from files.</summary>
+    public int? RollbackTo { get; init; }
+
+    /// <summary>For a rollback: its <c>pre_deploy</c> commands and other one-time jobs run again.</summary>
+    public bool RunsJobs { get; init; }
+
+    byte[] IEncryptedObject.Ciphertext => Bundle;
+
+    string IEncryptedObject.Description => $"the files of revision {Number} of stack {Stack}";
+
+    bool IEncryptedObject.IsNeededByTasks => false;
+
+    IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
+        this with { Bundle = ciphertext };
+}

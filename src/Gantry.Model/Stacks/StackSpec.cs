@@ -1,0 +1,22 @@
+using Gantry.Model.Configs;
+using Gantry.Model.Networks;
+using Gantry.Model.Secrets;
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Model.Stacks;
+
+/// <summary>
+/// The parsed content of compose files, with every name resolved. Created by Gantry.Compose, stored in
+/// <see cref="StackRevision"/>.
+/// </summary>
+public sealed record StackSpec(
+    string Name,
+    IReadOnlyList<ServiceSpec> Services,
+    IReadOnlyList<NetworkSpec> Networks,
+    IReadOnlyList<VolumeSpec> Volumes)
+{
+    public IReadOnlyList<SecretSpec> Secrets { get; init => field = value ?? []; } = [];
+
+    public IReadOnlyList<ConfigSpec> Configs { get; init => field = value ?? []; } = [];
+}

@@ -1,0 +1,23 @@
+using System.Text.Json.Serialization;
+using Gantry.Model.Json;
+
+namespace Gantry.Model.Users;
+
+/// <summary>What somebody may do. Each role includes those before it.</summary>
+[JsonConverter(typeof(TolerantEnumConverter<Role>))]
+public enum Role
+{
+    Unrecognized,
+
+    /// <summary>See everything except secret values.</summary>
+    Viewer,
+
+    /// <summary>Change stacks, services, jobs and secrets, and run commands in containers.</summary>
+    Deployer,
+
+    /// <summary>Deploy containers with access to their node, and manage nodes and volumes.</summary>
+    Operator,
+
+    /// <summary>Manage users, credentials and settings of the cluster.</summary>
+    Admin,
+}

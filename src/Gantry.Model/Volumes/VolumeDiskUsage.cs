@@ -1,0 +1,13 @@
+namespace Gantry.Model.Volumes;
+
+/// <summary>What a volume takes on a node, and whether it is used there.</summary>
+/// <param name="Bytes">Size of its files; -1 if it was not measured, or cannot be, as for some drivers.</param>
+/// <param name="Containers">How many containers mount it, including stopped ones.</param>
+public sealed record VolumeDiskUsage(string Name, long Bytes, int Containers)
+{
+    /// <summary>The node's name; set by the manager.</summary>
+    public string? Node { get; init; }
+
+    /// <summary>When one of its files was last modified; null if that was not measured.</summary>
+    public DateTimeOffset? ModifiedAt { get; init; }
+}

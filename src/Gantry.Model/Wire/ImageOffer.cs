@@ -1,0 +1,24 @@
+using Gantry.Model.Ids;
+
+namespace Gantry.Model.Wire;
+
+/// <summary>What the sender of an image has, or why it sends none.</summary>
+/// <param name="Id"><c>sha256:…</c>.</param>
+/// <param name="Bytes">Size on disk.</param>
+/// <param name="Layers">Digests of the uncompressed layers, base first.</param>
+public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Layers)
+{
+    /// <summary>Why there is no image to send; null when there is one.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>The names that it has on the sending node, as the engine lists them.</summary>
+    public IReadOnlyList<string> Tags { get; init => field = value ?? []; } = [];
+
+    /// <summary>The node that sends it; set by the manager.</summary>
+    public NodeId? From { get; init; }
+
+    /// <summary>Name of the WebSocket sub-protocol over which clients send images.</summary>
+    public const string Protocol = "gantry.image.v1";
+
+    public static ImageOffer None(string problem) => new("", 0, []) { Problem = problem };
+}

@@ -1,0 +1,11 @@
+namespace Gantry.Model.Wire;
+
+/// <summary>The end of a transfer that a client started: the image as it is now on the node, or why it is not.</summary>
+public sealed record ImageTransferResult(string Id, string? Problem = null)
+{
+    /// <summary>The node's name; set by the manager.</summary>
+    public string? Node { get; init; }
+
+    /// <summary>Why the image did not get the name that was asked for; set by the manager.</summary>
+    public string? Warning { get; init; }
+}

@@ -1,0 +1,14 @@
+namespace Gantry.Model.Wire;
+
+/// <summary>
+/// The connection between worker and manager is down or was refused. The worker keeps its containers running and
+/// reconnects.
+/// </summary>
+public sealed class WorkerConnectionException(string message, Exception? cause = null) : Exception(message, cause)
+{
+    /// <summary>The other side responded with a refusal: retrying soon will not help.</summary>
+    public bool IsRefused { get; init; }
+
+    /// <summary>The refusal has already been recorded as a cluster event.</summary>
+    public bool IsOnRecord { get; init; }
+}

@@ -1,0 +1,20 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Model.Wire;
+
+/// <summary>The first message of a worker: the protocol versions that it supports, and the properties of its node.</summary>
+public sealed record WorkerHello(NodeId NodeId, string Hostname, string Address, int MinVersion, int MaxVersion, ReportedNodeProperties Facts)
+{
+    /// <summary>
+    /// A random value per process: if two processes connect for one node at the same time, two machines share a copied
+    /// data folder. Null when the worker is too old to send it.
+    /// </summary>
+    public string? Process { get; init; }
+
+    /// <inheritdoc cref="NodeReport.ForeignRanges"/>
+    public IReadOnlyList<string>? ForeignRanges { get; init; }
+
+    /// <inheritdoc cref="WireGuardIdentity"/>
+    public WireGuardIdentity? Mesh { get; init; }
+}

@@ -1,0 +1,15 @@
+namespace Gantry.Model.Wire;
+
+/// <param name="Version">The protocol version that both sides use from now on.</param>
+/// <param name="ClusterId">Set as a label on every engine object.</param>
+public sealed record WorkerHelloResponse(int Version, string ClusterId, string NodeName, long Term)
+{
+    /// <summary>The heartbeat interval. Zero when the manager is too old to send it: use the default.</summary>
+    public TimeSpan HeartbeatEvery { get; init; }
+
+    /// <summary>Addresses of the managers, <c>https://host:port</c>; empty in-process.</summary>
+    public IReadOnlyList<string> Managers { get; init => field = value ?? []; } = [];
+
+    /// <summary>PEM of every CA that may have signed manager certificates; empty in-process.</summary>
+    public string Authorities { get; init => field = value ?? ""; } = "";
+}

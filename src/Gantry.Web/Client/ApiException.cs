@@ -1,0 +1,16 @@
+using System.Net;
+
+namespace Gantry.Web.Client;
+
+/// <param name="status">0: no answer.</param>
+public sealed class ApiException(HttpStatusCode status, string message, IReadOnlyList<string> problems) : Exception(message)
+{
+    public HttpStatusCode Status => status;
+
+    /// <summary>The single problems, if there are several; those of compose files with their position.</summary>
+    public IReadOnlyList<string> Problems => problems;
+
+    public bool IsUnanswered => status == 0;
+
+    public bool NeedsLogin => status == HttpStatusCode.Unauthorized;
+}

@@ -1,0 +1,64 @@
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Jobs;
+
+namespace Gantry.Web.Client;
+
+/// <summary>The lists that pages show.</summary>
+public static class WatchableApiLists
+{
+    public const int FirstEvents = 200;
+
+    public static WatchableApiList<StackItem> Stacks { get; } = new("v1/stacks", s => s.Name, () => ApiJsonContext.Default.ListResponseStackItem, () => ApiJsonContext.Default.WatchEventStackItem);
+
+    public static WatchableApiList<ServiceSummary> Services { get; } = new("v1/services", s => $"{s.Id}", () => WebUiJsonContext.Default.ListResponseServiceSummary, () => WebUiJsonContext.Default.WatchEventServiceSummary);
+
+    /// <summary>With their specifications, which only few pages need.</summary>
+    public static WatchableApiList<ServiceItem> ServicesOf(string stack) => new($"v1/stacks/{stack}/services", s => $"{s.Id}", () => ApiJsonContext.Default.ListResponseServiceItem, () => ApiJsonContext.Default.WatchEventServiceItem);
+
+    public static WatchableApiList<TaskItem> Tasks { get; } = new("v1/tasks", t => $"{t.Id}", () => ApiJsonContext.Default.ListResponseTaskItem, () => ApiJsonContext.Default.WatchEventTaskItem);
+
+    public static WatchableApiList<NodeItem> Nodes { get; } = new("v1/nodes", n => $"{n.Id}", () => ApiJsonContext.Default.ListResponseNodeItem, () => ApiJsonContext.Default.WatchEventNodeItem);
+
+    /// <summary>Without <see cref="Deployment.Tasks"/>: every page follows this list, and they would make it megabytes.</summary>
+    public static WatchableApiList<Deployment> Deployments { get; } = new("v1/deployments?brief=true", d => $"{d.Id}", () => ApiJsonContext.Default.ListResponseDeployment, () => ApiJsonContext.Default.WatchEventDeployment);
+
+    public static WatchableApiList<JobItem> Jobs { get; } = new("v1/jobs", j => $"{j.Id}", () => ApiJsonContext.Default.ListResponseJobItem, () => ApiJsonContext.Default.WatchEventJobItem);
+
+    public static WatchableApiList<VolumeItem> Volumes { get; } = new("v1/volumes", v => v.Name, () => ApiJsonContext.Default.ListResponseVolumeItem, () => ApiJsonContext.Default.WatchEventVolumeItem);
+
+    public static WatchableApiList<NetworkItem> Networks { get; } = new("v1/networks", n => n.Name, () => ApiJsonContext.Default.ListResponseNetworkItem, () => ApiJsonContext.Default.WatchEventNetworkItem);
+
+    public static WatchableApiList<ImageItem> Images { get; } = new("v1/images", i => i.Identity is null ? i.Reference : $"{i.Reference} {i.Identity}", () => ApiJsonContext.Default.ListResponseImageItem, () => ApiJsonContext.Default.WatchEventImageItem);
+
+    public static WatchableApiList<IngressRouteItem> Routes { get; } = new("v1/ingress-routes", r => r.Route, () => ApiJsonContext.Default.ListResponseIngressRouteItem, () => ApiJsonContext.Default.WatchEventIngressRouteItem);
+
+    public static WatchableApiList<IngressCertificateItem> Certificates { get; } = new("v1/certificates", c => c.Name, () => ApiJsonContext.Default.ListResponseIngressCertificateItem, () => ApiJsonContext.Default.WatchEventIngressCertificateItem);
+
+    public static WatchableApiList<UserCredentialItem> Credentials { get; } = new("v1/credentials", c => $"{c.Id}", () => ApiJsonContext.Default.ListResponseUserCredentialItem, () => ApiJsonContext.Default.WatchEventUserCredentialItem);
+
+    public static WatchableApiList<UserItem> Users { get; } = new("v1/users", u => u.Name, () => ApiJsonContext.Default.ListResponseUserItem, () => ApiJsonContext.Default.WatchEventUserItem);
+
+    /// <param name="kind"><c>secrets</c> or <c>configs</c>.</param>
+    public static WatchableApiList<SecretItem> Secrets(string kind) => new($"v1/{kind}", s => s.Name, () => ApiJsonContext.Default.ListResponseSecretItem, () => ApiJsonContext.Default.WatchEventSecretItem);
+
+    public static WatchableApiList<SecretVersionItem> SecretVersions(string kind, string name) =>
+        new($"v1/{kind}/{Uri.EscapeDataString(name)}/versions", v => $"{v.Version}", () => ApiJsonContext.Default.ListResponseSecretVersionItem, () => ApiJsonContext.Default.WatchEventSecretVersionItem);
+
+    public static WatchableApiList<StackRevisionItem> Revisions(string stack) =>
+        new($"v1/stacks/{stack}/revisions", r => $"{r.Revision}", () => ApiJsonContext.Default.ListResponseStackRevisionItem, () => ApiJsonContext.Default.WatchEventStackRevisionItem);
+
+    public static WatchableApiList<JobRun> Runs(string service) =>
+        new($"v1/services/{service}/runs", r => $"{r.Number}", () => ApiJsonContext.Default.ListResponseJobRun, () => ApiJsonContext.Default.WatchEventJobRun);
+
+    /// <summary>The current tasks of a service's slots, and those before them.</summary>
+    public static WatchableApiList<TaskItem> TasksOf(string service) => Tasks with { Path = $"v1/tasks?service={service}&previous=true" };
+
+    public static WatchableApiList<DrainBlockingTask> Leaving(string node) =>
+        new($"v1/nodes/{node}/leaving", t => $"{t.Id}", () => ApiJsonContext.Default.ListResponseDrainBlockingTask, () => ApiJsonContext.Default.WatchEventDrainBlockingTask);
+
+    /// <summary>The newest <see cref="FirstEvents"/>, and all that follow.</summary>
+    /// <param name="stack">Null: of the whole cluster.</param>
+    public static WatchableApiList<EventItem> Events(string? stack) =>
+        new($"v1/events?limit={FirstEvents}{(stack is null ? "" : $"&stack={stack}")}", e => $"{e.Revision} {e.Event.At:O} {e.Event.Message}", () => ApiJsonContext.Default.ListResponseEventItem, () => ApiJsonContext.Default.WatchEventEventItem) { TimeOf = e => e.Event.At };
+}

@@ -1,0 +1,80 @@
+using System.Buffers.Binary;
+
+namespace Gantry.Worker.Dns;
+
+/// <param name="Message">The reply as it came.</param>
+/// <param name="Ttls">The records' times to live in seconds, with their offsets in the message.</param>
+/// <param name="At">When it came, as a timestamp.</param>
+internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, uint Seconds)> Ttls, long At, TimeSpan Lifetime)
+{
+    private const int Truncated = 0x02;
+    private const int Authoritative = 0x04;
+
+    // Somebody may be waiting for a name that he has just created.
+    private static readonly TimeSpan LongestWithoutAnswer = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+
+    /// <summary>What it takes in memory, about.</summary>
+    public int Bytes => Message.Length + (Ttls.Count * sizeof(long)) + 300;
+
+    /// <summary>Reads how long a reply may be used (RFC 2181 5.2, RFC 2308). Pure.</summary>
+    /// <returns>Null if it must not be used again.</returns>
+    public static CachedReply? Of(byte[] reply, in DnsQuery query, long now)
+    {
+        if ((reply[2] & Truncated) != 0 || (ResponseCode)(reply[3] & 0xF) is not (ResponseCode.NoError or ResponseCode.NameError))
+            return null;
+
+        var answers = Word(reply, 6);
+        var (at, hasAuthority, ttls) = (query.QuestionEnd, false, new List<(int, uint Seconds)>());
+        for (var records = answers + Word(reply, 8) + Word(reply, 10); records > 0; records--)
+        {
+            if (!TryReadRecord(reply, ref at, out var type, out var ttl))
+                return null;
+            hasAuthority |= type == RecordType.Soa;
+            if (type != RecordType.Opt)
+                ttls.Add(ttl);
+        }
+
+        var seconds = ttls.Count == 0 ? 0 : ttls.Min(t => t.Seconds);
+        if (seconds == 0 || (answers == 0 && !hasAuthority))
+            return null;
+        var longest = answers == 0 ? LongestWithoutAnswer : Longest;
+        return new CachedReply(reply, ttls, now, TimeSpan.FromSeconds(Math.Min(seconds, longest.TotalSeconds)));
+    }
+
+    /// <returns>A copy with shorter times to live; null if the reply has expired.</returns>
+    public byte[]? After(TimeSpan age)
+    {
+        if (age >= Lifetime)
+            return null;
+        var copy = Message.ToArray();
+        copy[2] &= unchecked((byte)~Authoritative);
+        foreach (var (offset, seconds) in Ttls)
+            BinaryPrimitives.WriteUInt32BigEndian(copy.AsSpan(offset), seconds - (uint)age.TotalSeconds);
+        return copy;
+    }
+
+    private static bool TryReadRecord(byte[] reply, ref int at, out ushort type, out (int Offset, uint Seconds) ttl)
+    {
+        const int headBytes = 10;
+
+        (type, ttl) = (0, default);
+        if (!DnsNameEncoder.TryStepOver(reply, ref at) || at + headBytes > reply.Length)
+            return false;
+        type = Word(reply, at);
+        ttl = (at + 4, TtlAt(reply, at + 4));
+        at += headBytes + Word(reply, at + 8);
+        if (at > reply.Length)
+            return false;
+
+        // Its last number says how long a missing name may be remembered.
+        if (type == RecordType.Soa)
+            ttl.Seconds = Math.Min(ttl.Seconds, TtlAt(reply, at - sizeof(uint)));
+        return true;
+    }
+
+    // Times with the highest bit count as none (RFC 2181 8).
+    private static uint TtlAt(byte[] reply, int at) => BinaryPrimitives.ReadUInt32BigEndian(reply.AsSpan(at)) is <= int.MaxValue and var ttl ? ttl : 0;
+
+    private static ushort Word(byte[] reply, int at) => BinaryPrimitives.ReadUInt16BigEndian(reply.AsSpan(at));
+}

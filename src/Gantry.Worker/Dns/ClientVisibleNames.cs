@@ -1,0 +1,87 @@
+using System.Net;
+
+namespace Gantry.Worker.Dns;
+
+/// <summary>The names that one client may see. Pure and immutable.</summary>
+internal sealed class ClientVisibleNames
+{
+    private readonly NetworkNameIndex[] _networks;
+    private readonly string? _stack;
+    private readonly bool _onlyFullNames;
+    private readonly Dictionary<string, NameTarget[]>? _own;
+    private ClientVisibleNames? _ipv6;
+
+    private ClientVisibleNames(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, bool onlyFullNames, Dictionary<string, NameTarget[]>? own = null)
+    {
+        _own = own;
+        _networks = [.. networks];
+        _stack = stack;
+        _onlyFullNames = onlyFullNames;
+        Servers = servers;
+    }
+
+    /// <summary>DNS servers for names that we do not know. Empty uses the node's.</summary>
+    public IReadOnlyList<IPEndPoint> Servers { get; }
+
+    public ExternalLookupPolicy Outside { get; private init; }
+
+    /// <summary>The names that a container of a stack on these networks sees.</summary>
+    /// <param name="own">Names that lead to the container itself if they lead to nothing else.</param>
+    public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, ExternalLookupPolicy outside, Dictionary<string, NameTarget[]>? own = null) =>
+        new(networks, servers, stack, onlyFullNames: false, own)
+        {
+            Outside = outside,
+            _ipv6 = networks.Any(n => n.Ipv6 is not null) ? new([.. networks.Select(n => n.Ipv6).OfType<NetworkNameIndex>()], [], stack, onlyFullNames: false) : null,
+        };
+
+    /// <summary>
+    /// The names that the host sees: full names of every network. Short names are excluded, because they mean a
+    /// different service in every stack. So is IPv6: all nodes have the same address there, and no answer would come back.
+    /// </summary>
+    public static ClientVisibleNames OfHost(IReadOnlyList<NetworkNameIndex> networks) => new(networks, [], stack: null, onlyFullNames: true);
+
+    /// <returns>Null if this client may not see the name; empty if the service has neither a virtual address nor a replica in service.</returns>
+    /// <remarks>
+    /// While a service of the client's own stack has no replica, its clients must not reach one of another stack that has the
+    /// same name: it may be somebody else's database. Nor does another stack's alias take the full name of a service.
+    /// </remarks>
+    public IReadOnlyList<NameTarget>? Find(string name)
+    {
+        IReadOnlyList<NameTarget>? found = null;
+        if (_stack is not null)
+        {
+            foreach (var network in _networks)
+                found = FirstWithAddress(found, network.FindIn(_stack, name));
+        }
+
+        found ??= FindOnAny(name, onlyFullNames: true) ?? (_onlyFullNames ? null : FindOnAny(name, onlyFullNames: false));
+        return FirstWithAddress(found, _own?.GetValueOrDefault(name));
+    }
+
+    /// <param name="targets">What <see cref="Find"/> gave: on a network with IPv6 the name may be that of another service.</param>
+    /// <returns>The IPv6 addresses of the same services.</returns>
+    public IReadOnlyList<NameTarget> FindIpv6(string name, IReadOnlyList<NameTarget> targets) =>
+        _ipv6?.Find(name) is { } found ? [.. found.Where(f => targets.Any(t => t.Service.Name == f.Service.Name && t.Service.Stack == f.Service.Stack && t.IsUnserved == f.IsUnserved))] : [];
+
+    private IReadOnlyList<NameTarget>? FindOnAny(string name, bool onlyFullNames)
+    {
+        IReadOnlyList<NameTarget>? found = null;
+        foreach (var network in _networks)
+            found = FirstWithAddress(found, network.Find(name, onlyFullNames));
+        return found;
+    }
+
+    // Only the first network with an address answers: mixing networks would return the same replica twice.
+    // A virtual address without replicas gives way to an address at which something answers.
+    private static IReadOnlyList<NameTarget>? FirstWithAddress(IReadOnlyList<NameTarget>? found, IReadOnlyList<NameTarget>? next) =>
+        found switch
+        {
+            null or [] => next ?? found,
+            [{ IsUnserved: true }, ..] when next is [{ IsUnserved: false }, ..] => next,
+            _ => found,
+        };
+
+    /// <returns>The full name of the replica or service at this address, or null if it is on none of this client's networks.</returns>
+    public string? NameOf(IPAddress address) =>
+        _networks.Select(network => network.NameOf(address)).FirstOrDefault(name => name is not null);
+}

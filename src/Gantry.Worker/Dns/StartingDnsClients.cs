@@ -1,0 +1,42 @@
+namespace Gantry.Worker.Dns;
+
+/// <summary>
+/// Containers that are starting on several networks. The engine tells their addresses only afterwards, and until then they are known
+/// by one subnet alone. A program such as nginx asks at once, and ends if it is told that a name of another network does not exist.
+/// </summary>
+internal sealed class StartingDnsClients(TimeProvider time)
+{
+    /// <summary>From the end of a start until its addresses are in the name table: some 10 ms, on a busy node far more.</summary>
+    private static readonly TimeSpan ListedWithin = TimeSpan.FromSeconds(2);
+
+    /// <summary>Clients on one network are never listed, and wait this long meanwhile. Resolvers ask again after 2.5 s or more.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
+
+    private int _starting;
+    private long _lastEnded;
+
+    public bool IsAnyExpected => Volatile.Read(ref _starting) > 0 || (Volatile.Read(ref _lastEnded) is not 0 and var ended && time.GetElapsedTime(ended) < ListedWithin);
+
+    public async Task DuringAsync(Func<Task> start)
+    {
+        Interlocked.Increment(ref _starting);
+        try
+        {
+            await start();
+        }
+        finally
+        {
+            Volatile.Write(ref _lastEnded, time.GetTimestamp());
+            Interlocked.Decrement(ref _starting);
+        }
+    }
+
+    public async Task WaitWhileAsync(Func<bool> isUnknown, CancellationToken ct)
+    {
+        var since = time.GetTimestamp();
+        while (isUnknown() && time.GetElapsedTime(since) < LongestWait)
+            await Task.Delay(Interval, time, ct);
+    }
+}

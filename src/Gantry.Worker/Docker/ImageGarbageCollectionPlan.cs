@@ -1,0 +1,62 @@
+using Gantry.Model.Services;
+using Gantry.Worker.Docker.Wire;
+
+namespace Gantry.Worker.Docker;
+
+/// <summary>What image collection does next. Pure.</summary>
+/// <param name="Gone">Images in the worker's memory that are no longer on the engine.</param>
+/// <param name="Used">Images that a container or a kept revision needs.</param>
+/// <param name="ToRemove">Least recently used first.</param>
+internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IReadOnlyList<string> Used, IReadOnlyList<ImageSummary> ToRemove)
+{
+    private static readonly TimeSpan UnusedFor = TimeSpan.FromHours(24);
+
+    // Shown in lists for an image that has lost its names.
+    private static readonly string[] NoNames = ["<none>:<none>", "<none>@<none>"];
+
+    /// <param name="containers">All containers on the engine, including stopped and foreign ones.</param>
+    /// <param name="keep">References and identities that services still refer to.</param>
+    /// <param name="isDiskFull">If true, unused images are removed at once.</param>
+    public static ImageGarbageCollectionPlan For(
+        IReadOnlyList<PulledImage> pulled,
+        IReadOnlyList<ImageSummary> images,
+        IReadOnlyList<ContainerSummary> containers,
+        IReadOnlyList<string> keep,
+        bool isDiskFull,
+        DateTimeOffset now)
+    {
+        var present = images.GroupBy(i => i.Id).ToDictionary(g => g.Key, g => g.First());
+        var inContainers = containers.Select(c => c.ImageId).OfType<string>().ToHashSet();
+        var kept = keep.Select(ImageReferenceParser.Familiar).ToHashSet();
+        var ours = pulled.Where(p => present.ContainsKey(p.Id)).ToList();
+        var used = ours.Where(p => inContainers.Contains(p.Id) || IsKept(present[p.Id], kept)).ToList();
+        var toRemove = ours.Except(used)
+            .Where(p => isDiskFull || now - p.LastUsed >= UnusedFor)
+            .Where(p => NamesOf(present[p.Id]).All(p.References.Contains))
+            .OrderBy(p => p.LastUsed)
+            .ThenBy(p => p.Id, StringComparer.Ordinal);
+        return new ImageGarbageCollectionPlan(
+            [.. pulled.Where(p => !present.ContainsKey(p.Id)).Select(p => p.Id)],
+            [.. used.Select(p => p.Id)],
+            [.. toRemove.Select(p => present[p.Id])]);
+    }
+
+    public static bool IsKept(ImageSummary image, IReadOnlySet<string> kept) =>
+        kept.Contains(image.Id) || NamesOf(image).Any(n => kept.Contains(ImageReferenceParser.Familiar(n)));
+
+    /// <summary>What to remove so that the image is deleted completely: every name, or the image itself if it has none.</summary>
+    public static IReadOnlyList<string> NamesToRemove(ImageSummary image)
+    {
+        var (tags, digests) = (Named(image.RepoTags), Named(image.RepoDigests));
+
+        // Removing the last tag of a repository also removes its digest.
+        if (tags.Count > 0)
+            return [.. tags, .. digests.Where(d => !tags.Any(t => ImageReferenceParser.NameOf(t) == ImageReferenceParser.NameOf(d)))];
+        return digests.Count > 1 ? digests : [image.Id];
+    }
+
+    /// <summary>Without the placeholders that lists show for missing names.</summary>
+    public static IReadOnlyList<string> Named(IEnumerable<string> names) => [.. names.Except(NoNames)];
+
+    private static IEnumerable<string> NamesOf(ImageSummary image) => Named(image.RepoTags.Concat(image.RepoDigests));
+}

@@ -1,0 +1,53 @@
+using System.Collections.Concurrent;
+using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
+using Gantry.Worker.Networking;
+
+namespace Gantry.Worker.Docker;
+
+/// <summary>Address ranges that the manager assigned to our networks but the engine could not use.</summary>
+/// <param name="interfaces">Ranges of the machine's interfaces, CIDR.</param>
+internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfaces)
+{
+    private readonly ConcurrentDictionary<string, string> _refused = new(StringComparer.Ordinal);
+
+    /// <summary>Each one is reported until the manager assigns another range.</summary>
+    public IReadOnlyList<SubnetConflict> Among(IReadOnlyDictionary<string, AssignedNetwork> assigned) =>
+    [
+        .. _refused.Where(r => assigned.GetValueOrDefault(r.Key)?.Subnet == r.Value)
+            .OrderBy(r => r.Key, StringComparer.Ordinal)
+            .Select(r => new SubnetConflict(r.Key, r.Value)),
+    ];
+
+    public bool IsUsable(AssignedNetwork assigned, string subnet) => !IsGivenUp(assigned, subnet) && !IsOnInterface(subnet);
+
+    /// <summary>
+    /// Once reported to the manager, a range is not used any more, even if it is free by now: the manager is already assigning
+    /// another one, which would then reach a network that has containers. If there is no other range, it is tried again.
+    /// </summary>
+    public bool IsGivenUp(AssignedNetwork assigned, string subnet) =>
+        assigned.Problem is null && _refused.GetValueOrDefault(assigned.Spec.Name) == subnet;
+
+    public SubnetUnavailableException Refuse(AssignedNetwork assigned, string subnet, Exception? cause)
+    {
+        var network = assigned.Spec.Name;
+        _refused[network] = subnet;
+        return assigned.Problem is { } problem ? SubnetUnavailableException.NotGiven(network, problem) : SubnetUnavailableException.Taken(network, subnet, cause);
+    }
+
+    public void Accept(AssignedNetwork assigned) => _refused.TryRemove(assigned.Spec.Name, out _);
+
+    // The engine would accept it, but packets would take only one of the two routes.
+    private bool IsOnInterface(string subnet)
+    {
+        try
+        {
+            return interfaces().Any(range => NetworkSubnetCalculator.Overlap(range, subnet));
+        }
+        catch (NetworkingException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Gantry.Worker.Docker;
+
+/// <summary>One archive in a file without a name, which ends with the process at the latest.</summary>
+internal sealed class SharedImageArchive : IDisposable
+{
+    private const int BlockBytes = 1 << 18;
+
+    private readonly CancellationTokenSource _ended = new();
+    private readonly ChangeSignal _grown = new();
+    private readonly SafeFileHandle _file;
+    private readonly Task _writing;
+    private long _written;
+
+    public SharedImageArchive(Func<CancellationToken, Task<Stream>> save, string folder)
+    {
+        var path = Path.Combine(folder, Path.GetRandomFileName());
+        _file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Delete);
+        File.Delete(path);
+        _writing = Task.Run(() => WriteAsync(save));
+    }
+
+    public int Readers { get; set; }
+
+    public bool HasFailed => _writing is { IsCompleted: true, IsCompletedSuccessfully: false };
+
+    /// <returns>0 at the end.</returns>
+    /// <exception cref="EngineException">The engine cannot save the image.</exception>
+    public async Task<int> ReadAsync(Memory<byte> buffer, long position, CancellationToken ct)
+    {
+        while (true)
+        {
+            // Whether it is complete is asked before how long it is, or its last part could be missed.
+            var (grown, isWhole) = (_grown.Next, _writing.IsCompleted);
+            if (Volatile.Read(ref _written) - position is > 0 and var left)
+                return RandomAccess.Read(_file, buffer.Span[..(int)Math.Min(buffer.Length, left)], position);
+            if (isWhole)
+            {
+                await _writing;
+                return 0;
+            }
+
+            await Task.WhenAny(grown, _writing).WaitAsync(ct);
+        }
+    }
+
+    /// <summary>Nobody reads it any more. If the engine has not finished it, writing it fails unseen.</summary>
+    public void Dispose()
+    {
+        _ended.Cancel();
+        _ended.Dispose();
+        _file.Dispose();
+    }
+
+    private async Task WriteAsync(Func<CancellationToken, Task<Stream>> save)
+    {
+        var ct = _ended.Token;
+        await using var archive = await save(ct);
+        var block = new byte[BlockBytes];
+        while (await archive.ReadAsync(block, ct) is > 0 and var read)
+        {
+            RandomAccess.Write(_file, block.AsSpan(0, read), _written);
+            Volatile.Write(ref _written, _written + read);
+            _grown.Raise();
+        }
+    }
+}

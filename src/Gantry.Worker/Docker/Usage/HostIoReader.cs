@@ -1,0 +1,41 @@
+namespace Gantry.Worker.Docker.Usage;
+
+/// <summary>Reads what passed through a machine's network interfaces and disks.</summary>
+/// <param name="procFolder"><c>/proc</c>, or a test folder.</param>
+/// <param name="sysFolder"><c>/sys</c>, or a test folder.</param>
+internal sealed class HostIoReader(string procFolder, string sysFolder)
+{
+    /// <returns>By device. Bridges, bonds and volumes are left out: what passes them passes a physical device, too.</returns>
+    public IReadOnlyDictionary<string, IoCounters> Read()
+    {
+        var found = Interfaces(name => IsDevice("class/net", name));
+        if (found.Count == 0)
+        {
+            // A machine that is itself a container has no physical one.
+            var routes = File.ReadLines(Path.Combine(procFolder, "net", "route")).Select(line => line.Split('\t')).Where(r => r is [_, "00000000", ..]).Select(r => r[0]).ToHashSet();
+            found = Interfaces(routes.Contains);
+        }
+
+        foreach (var line in File.ReadLines(Path.Combine(procFolder, "diskstats")))
+        {
+            if (IoCounters.ParseDisk(line) is var (disk, counters) && IsDevice("block", disk))
+                found[$"block/{disk}"] = counters;
+        }
+
+        return found;
+    }
+
+    private Dictionary<string, IoCounters> Interfaces(Func<string, bool> isWanted)
+    {
+        var found = new Dictionary<string, IoCounters>();
+        foreach (var line in File.ReadLines(Path.Combine(procFolder, "net", "dev")))
+        {
+            if (IoCounters.InterfaceIn(line) is { } name && isWanted(name))
+                found[name] = IoCounters.ParseInterface(line);
+        }
+
+        return found;
+    }
+
+    private bool IsDevice(string kind, string name) => Directory.Exists(Path.Combine(sysFolder, kind, name, "device"));
+}

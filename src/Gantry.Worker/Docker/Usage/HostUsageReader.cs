@@ -1,0 +1,33 @@
+using System.Globalization;
+
+namespace Gantry.Worker.Docker.Usage;
+
+/// <summary>Reads the machine's size and load from <c>/proc</c>.</summary>
+/// <param name="procFolder"><c>/proc</c>, or a test folder.</param>
+internal sealed class HostUsageReader(string procFolder)
+{
+    public HostCapacity ReadFacts() => new(
+        // Not Environment.ProcessorCount, which is the number of CPUs that this process may use.
+        File.ReadLines(PathOf("stat")).Count(line => line.StartsWith("cpu", StringComparison.Ordinal) && char.IsDigit(line[3])),
+        MemoryBytes("MemTotal:"));
+
+    public CpuTimes ReadCpuTimes() => CpuTimes.Parse(File.ReadLines(PathOf("stat")).First());
+
+    /// <param name="earlier">Null gives no busy share.</param>
+    public HostResourceUsage Read(CpuTimes now, CpuTimes? earlier) => new(
+        earlier is { } before ? now.BusyShareSince(before) : null,
+        double.Parse(File.ReadAllText(PathOf("loadavg")).Split(' ')[0], CultureInfo.InvariantCulture),
+        MemoryBytes("MemAvailable:"));
+
+    private long MemoryBytes(string field)
+    {
+        var line = File.ReadLines(PathOf("meminfo")).FirstOrDefault(l => l.StartsWith(field, StringComparison.Ordinal))
+            ?? throw new FormatException($"/proc/meminfo does not contain '{field}'. Gantry needs Linux 3.14 or newer.");
+        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * 1024;
+    }
+
+    private string PathOf(string file) => Path.Combine(procFolder, file);
+}
+
+/// <summary>Hardware facts that do not change while the machine runs.</summary>
+internal sealed record HostCapacity(int Cpus, long MemoryBytes);

@@ -1,0 +1,21 @@
+using System.Text.Json.Serialization;
+
+namespace Gantry.Worker.Docker.Wire;
+
+internal sealed record EngineVersion
+{
+    /// <summary>The engine's version, such as <c>20.10.24</c>.</summary>
+    public required string Version { get; init; }
+
+    /// <summary>The newest API version that it supports.</summary>
+    public required string ApiVersion { get; init; }
+
+    [JsonPropertyName("MinAPIVersion")]
+    public string? OldestApiVersion { get; init; }
+
+    public string? Os { get; init; }
+
+    public string? Arch { get; init; }
+
+    public string? KernelVersion { get; init; }
+}

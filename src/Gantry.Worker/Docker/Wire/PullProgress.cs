@@ -1,0 +1,30 @@
+using System.Text.Json.Serialization;
+
+namespace Gantry.Worker.Docker.Wire;
+
+/// <summary>One progress line of a pull or import, for a layer or for the whole image.</summary>
+internal sealed record PullProgress
+{
+    /// <summary>The layer's id; null for messages about the whole image.</summary>
+    [JsonPropertyName("id")]
+    public string? Layer { get; init; }
+
+    /// <summary>Such as <c>Downloading</c>.</summary>
+    [JsonPropertyName("status")]
+    public string? Status { get; init; }
+
+    /// <summary>A line of text, from a load.</summary>
+    [JsonPropertyName("stream")]
+    public string? Text { get; init; }
+
+    [JsonPropertyName("progressDetail")]
+    public ProgressBytes? Bytes { get; init; }
+
+    [JsonPropertyName("error")]
+    public string? Error { get; init; }
+}
+
+/// <param name="Total">Null when the registry did not send it.</param>
+internal sealed record ProgressBytes(
+    [property: JsonPropertyName("current")] long? Current,
+    [property: JsonPropertyName("total")] long? Total);

@@ -1,0 +1,61 @@
+using System.Net.Sockets;
+using System.Text.Json;
+using Gantry.Model.Ingress;
+using Gantry.Model.Wire;
+
+namespace Gantry.Worker.Ingress;
+
+/// <summary>Talks to the ingress of this node over its socket.</summary>
+internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler
+    {
+        // Each time the newest process.
+        PooledConnectionLifetime = TimeSpan.Zero,
+        ConnectCallback = async (_, ct) =>
+        {
+            var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            try
+            {
+                await socket.ConnectAsync(new UnixDomainSocketEndPoint(folder.Control), ct);
+                return new NetworkStream(socket, ownsSocket: true);
+            }
+            catch
+            {
+                socket.Dispose();
+                throw;
+            }
+        },
+    })
+    {
+        BaseAddress = new Uri("http://ingress/"),
+        Timeout = Patience,
+    };
+
+    /// <returns>Null if no process answers.</returns>
+    public Task<IngressStatus?> TryStatusAsync(CancellationToken ct) => TrySendAsync(new HttpRequestMessage(HttpMethod.Get, ""), ct);
+
+    /// <returns>Null if no process answers. Otherwise the configuration is in effect.</returns>
+    public Task<IngressStatus?> TryApplyAsync(byte[] config, CancellationToken ct) =>
+        TrySendAsync(new HttpRequestMessage(HttpMethod.Put, "") { Content = new ByteArrayContent(config) }, ct);
+
+    public void Dispose() => _http.Dispose();
+
+    private async Task<IngressStatus?> TrySendAsync(HttpRequestMessage request, CancellationToken ct)
+    {
+        using (request)
+        {
+            try
+            {
+                using var response = await _http.SendAsync(request, ct);
+                return response.IsSuccessStatusCode ? JsonWithoutDefaults.Read<IngressStatus>(await response.Content.ReadAsByteArrayAsync(ct)) : null;
+            }
+            catch (Exception absent) when (absent is HttpRequestException or JsonException || (absent is OperationCanceledException && !ct.IsCancellationRequested))
+            {
+                return null;
+            }
+        }
+    }
+}

@@ -1,0 +1,24 @@
+using System.Net.NetworkInformation;
+
+namespace Gantry.Worker.Networking;
+
+/// <summary>Finds the addresses at which this machine can be reached, from its interfaces.</summary>
+internal static class InterfaceAddressReader
+{
+    // Interfaces that engines create: one per container, and a bridge per network. Ours leads to other nodes.
+    private static readonly string[] Made = ["docker", "br-", "veth", "gantry"];
+
+    /// <summary>Sorted by interface, without link-local addresses.</summary>
+    /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
+    public static IReadOnlyList<string> Read() => [.. HostInterfaces.Select(i => (i.Name, Addresses: Of(i))).OrderBy(i => i.Name, StringComparer.Ordinal).SelectMany(i => i.Addresses)];
+
+    /// <summary>Names of the interfaces that lead out of this machine.</summary>
+    /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
+    public static IReadOnlyList<string> Interfaces() => [.. HostInterfaces.Select(i => (i.Name, IsOut: Of(i).Count > 0)).Where(i => i.IsOut).Select(i => i.Name).Order(StringComparer.Ordinal)];
+
+    private static IReadOnlyList<string> Of(NetworkInterface network) =>
+        network is { OperationalStatus: OperationalStatus.Up or OperationalStatus.Unknown, NetworkInterfaceType: not NetworkInterfaceType.Loopback }
+        && !Made.Any(prefix => network.Name.StartsWith(prefix, StringComparison.Ordinal))
+            ? [.. network.GetIPProperties().UnicastAddresses.Where(a => !a.Address.IsIPv6LinkLocal).Select(a => $"{a.Address}").Order(StringComparer.Ordinal)]
+            : [];
+}

@@ -1,0 +1,44 @@
+using System.Net;
+using Gantry.Model.Wire;
+using Gantry.Worker.Dns;
+
+namespace Gantry.Worker.Networking;
+
+/// <param name="Own">The network's subnet on this node.</param>
+/// <param name="Parts">Its subnets on all nodes, this one included.</param>
+internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<string> Parts)
+{
+    private const string Anywhere = "0.0.0.0/0";
+
+    /// <summary>
+    /// What its containers may reach because of their other networks, CIDR. The engine does not know that this one is internal, and
+    /// may give them their default route on it.
+    /// </summary>
+    public IReadOnlyList<(IPAddress From, string To)> Exits { get; init; } = [];
+
+    /// <summary>Whether one of its services is on another network too.</summary>
+    public bool MayHaveExits { get; init; }
+
+    public static IReadOnlyList<InternalNetworkSubnets> Of(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients) =>
+        [.. networks.Where(n => n is { Spec: { Internal: true, SpansNodes: true }, Subnet: not null }).Select(n => Of(n, networks, clients))];
+
+    private static InternalNetworkSubnets Of(AssignedNetwork network, IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients)
+    {
+        var own = IPNetwork.Parse(network.Subnet ?? "");
+        var others = networks.Where(n => n.Spec.Name != network.Spec.Name && n.Subnet is not null).ToList();
+        return new InternalNetworkSubnets(own, PartsOf(network))
+        {
+            Exits =
+            [
+                .. from client in clients
+                   from address in client.Addresses.Where(own.Contains)
+                   let further = others.Where(n => client.Networks.Contains(n.Spec.Name)).ToList()
+                   from range in further.Exists(n => !n.Spec.Internal) ? [Anywhere] : further.Where(n => n.Spec.SpansNodes).SelectMany(PartsOf)
+                   select (address, range),
+            ],
+            MayHaveExits = others.SelectMany(n => n.Services ?? []).IntersectBy((network.Services ?? []).Select(s => (s.Stack, s.Service)), s => (s.Stack, s.Service)).Any(),
+        };
+    }
+
+    private static IReadOnlyList<string> PartsOf(AssignedNetwork network) => network.Parts.Count > 0 ? network.Parts : [network.Subnet ?? ""];
+}

@@ -1,0 +1,7 @@
+using System.Net;
+
+namespace Gantry.Worker.Networking;
+
+/// <summary>Key of a route, unique on a node.</summary>
+/// <param name="HostIp">Null means every address.</param>
+internal readonly record struct PublishedPortKey(IPAddress? HostIp, int Port, PortProtocol Protocol);

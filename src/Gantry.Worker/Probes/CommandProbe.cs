@@ -1,0 +1,84 @@
+using System.Diagnostics;
+using System.Text;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Wire;
+
+namespace Gantry.Worker.Probes;
+
+/// <summary>Runs a probe command in a container; exit code 0 passes.</summary>
+internal sealed class CommandProbe(IEngine engine, TimeProvider time)
+{
+    private static readonly TimeSpan CleanupDeadline = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <exception cref="OperationCanceledException">The probe timed out, and its process was killed.</exception>
+    public async Task<ProbeResult> AskAsync(CreateExecRequest command, string container, CancellationToken ct)
+    {
+        var exec = await engine.Execs.CreateAsync(container, command, ct);
+        try
+        {
+            await using var session = await engine.Execs.StartAsync(exec, tty: false, ct);
+            var output = await ReadAsync(session, ct);
+            var details = await engine.Execs.InspectAsync(exec, ct);
+            return details.ExitCode == 0 ? ProbeResult.Passed : ProbeResult.Failed($"Exit code {details.ExitCode}\n{output}".Trim());
+        }
+        catch (OperationCanceledException)
+        {
+            await KillAsync(exec, container);
+            throw;
+        }
+    }
+
+    // Reads everything, because the process would block on a full pipe, but keeps only the beginning.
+    private static async Task<string> ReadAsync(ExecProcessConnection session, CancellationToken ct)
+    {
+        var kept = new MemoryStream();
+        await foreach (var frame in session.OutputAsync(ct))
+        {
+            var room = ProbeResult.OutputLimitBytes - (int)kept.Length;
+            kept.Write(frame.Bytes.Span[..Math.Min(room, frame.Bytes.Length)]);
+        }
+
+        return Encoding.UTF8.GetString(kept.GetBuffer(), 0, (int)kept.Length);
+    }
+
+    // The engine has no call to stop an exec, and a hanging command would leave one more process at each interval.
+    private async Task KillAsync(string exec, string container)
+    {
+        using var deadline = new CancellationTokenSource(CleanupDeadline);
+        try
+        {
+            var details = await engine.Execs.InspectAsync(exec, deadline.Token);
+
+            // On a busy machine the timeout can pass before the engine has started the process, which would then run forever.
+            while (details is { Pid: 0, ExitCode: null })
+            {
+                await Task.Delay(StartInterval, time, deadline.Token);
+                details = await engine.Execs.InspectAsync(exec, deadline.Token);
+            }
+
+            if (details.Running && IsIn(container, details.Pid))
+            {
+                using var process = Process.GetProcessById(details.Pid);
+                process.Kill();
+            }
+        }
+        catch (Exception gone) when (gone is EngineException or OperationCanceledException or ArgumentException or InvalidOperationException or System.ComponentModel.Win32Exception)
+        {
+            // It ended by itself, the engine is down, or the process runs on another machine's kernel.
+        }
+    }
+
+    // Another process may have the PID by now: kill it only if it is in the container's cgroup.
+    private static bool IsIn(string container, int pid)
+    {
+        try
+        {
+            return pid > 0 && File.ReadAllText($"/proc/{pid}/cgroup").Contains(container, StringComparison.Ordinal);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+}

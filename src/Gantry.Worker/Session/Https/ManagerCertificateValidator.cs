@@ -1,0 +1,31 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Gantry.Model.Certificates;
+
+namespace Gantry.Worker.Session.Https;
+
+/// <summary>Verifies a manager's certificate: only the cluster's CA is trusted.</summary>
+internal static class ManagerCertificateValidator
+{
+    private static readonly Oid ServerUse = new("1.3.6.1.5.5.7.3.1");
+
+    /// <summary>
+    /// TLS options for one connection. The name in the certificate is not checked: the CA signs only managers for this
+    /// use, and workers may connect to an address that the manager does not know (NAT, a name in front of several).
+    /// </summary>
+    /// <param name="own">The node's certificate; null if it has none yet.</param>
+    public static SslClientAuthenticationOptions Options(X509Certificate2Collection authorities, X509Certificate2? own) => new()
+    {
+        ClientCertificateContext = own is null ? null : SslStreamCertificateContext.Create(own, null, offline: true),
+        CertificateChainPolicy = Policy(authorities),
+        RemoteCertificateValidationCallback = static (_, _, _, errors) => (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
+    };
+
+    private static X509ChainPolicy Policy(X509Certificate2Collection authorities)
+    {
+        var policy = ClusterCertificateValidator.PolicyOf(authorities);
+        policy.ApplicationPolicy.Add(ServerUse);
+        return policy;
+    }
+}

@@ -1,0 +1,20 @@
+using Gantry.Worker.Tasks;
+using Microsoft.Extensions.Hosting;
+
+namespace Gantry.Worker.Session;
+
+/// <summary>Tells the node's tasks how long the manager has been silent: some must stop after a time without it.</summary>
+internal sealed class ManagerDisconnectMonitor(ManagerContactTracker contact, NodeTaskReconciler tasks, TimeProvider time) : BackgroundService
+{
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(LookPeriod, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            if (contact.IsCutOff)
+                await tasks.PostAsync(new NodeTaskReconcilerMessage.ManagerUnreachable(contact.Silence), stoppingToken);
+        }
+    }
+}

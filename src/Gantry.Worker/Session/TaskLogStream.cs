@@ -1,0 +1,66 @@
+using System.Buffers;
+using System.Text.Json;
+using Gantry.Model.Api;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Tasks;
+
+namespace Gantry.Worker.Session;
+
+/// <summary>Streams a task's logs as JSON lines. Works for dead tasks too, as long as their container is kept.</summary>
+internal sealed class TaskLogStream(TaskRunnerContext node, NodeTaskReconciler tasks, TimeProvider time)
+{
+    public async Task RunAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
+    {
+        if (request.TaskId is not { } id || tasks.Find(id) is not { } runner)
+            return;
+
+        var task = runner.Wanted;
+        var name = task.Slot > 0 ? $"{task.Stack}_{task.Service}.{task.Slot}" : $"{task.Stack}_{task.Service}.{task.Id.Value.Shown}";
+        var frames = node.Engine.Containers.LogsAsync(
+            runner.Container?.Id ?? task.ContainerName, QueryOf(request.Logs ?? new TaskLogOptions()), ct);
+        var batch = new ArrayBufferWriter<byte>();
+        try
+        {
+            await foreach (var lines in LogLineAssembler.ReadAsync(frames, task.Container.Tty, ct))
+            {
+                foreach (var line in lines)
+                    Write(new LogLine(name, NameOf(line.Source), line.At, line.Text), batch);
+                await SendAsync(batch, stream, ct);
+            }
+        }
+        catch (EngineException) when (runner.Wanted.Desired == DesiredTaskState.Remove)
+        {
+            // Its container is being removed as old history. A moment later nobody would have asked for its output.
+        }
+        catch (EngineException failure)
+        {
+            // Report the error as a line; just ending the stream would look like the end of the output.
+            Write(new LogLine(name, LogLine.OwnStream, time.GetUtcNow(), $"Cannot read the logs: {failure.Message}"), batch);
+            await SendAsync(batch, stream, ct);
+        }
+    }
+
+    private static ContainerLogQuery QueryOf(TaskLogOptions range) => new(
+        range.Follow,
+        range.Since is { } since ? EngineTimestamp.From(since) : null,
+        range.Until is { } until ? EngineTimestamp.From(until) : null,
+        range.Tail,
+        Timestamps: true);
+
+    private static string NameOf(OutputStreamType source) => source == OutputStreamType.StandardError ? "stderr" : "stdout";
+
+    private static void Write(LogLine line, ArrayBufferWriter<byte> batch)
+    {
+        batch.Write(JsonSerializer.SerializeToUtf8Bytes(line, ApiJsonContext.Default.LogLine));
+        batch.Write("\n"u8);
+    }
+
+    private static async Task SendAsync(ArrayBufferWriter<byte> batch, Stream stream, CancellationToken ct)
+    {
+        await stream.WriteAsync(batch.WrittenMemory, ct);
+        await stream.FlushAsync(ct);
+        batch.ResetWrittenCount();
+    }
+}

@@ -1,0 +1,53 @@
+using Gantry.Model.Services;
+using Gantry.Model.Wire;
+using Gantry.Worker.Docker;
+using Mount = Gantry.Model.Services.Mount;
+
+namespace Gantry.Worker.Tasks;
+
+/// <summary>Replaces Swarm's templates in a task's spec with values of its node.</summary>
+internal static class TaskPlaceholderExpander
+{
+    /// <exception cref="EngineException">Refused: a template is unknown. Compose files with such templates are already
+    /// rejected, but <c>service update</c> may add one.</exception>
+    public static async Task<ContainerSpec> FillAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
+    {
+        var spec = task.Container;
+        var texts = TextsOf(spec).Where(t => t.Contains("{{", StringComparison.Ordinal)).ToList();
+        if (texts.Count == 0)
+            return spec;
+        foreach (var text in texts)
+        {
+            if (SwarmPlaceholderExpander.FirstUnknown(text) is { } unknown)
+                throw EngineException.Refused(null, new EngineCallDescription("create the container"), $"unknown template '{unknown}'");
+        }
+
+        var values = await ValuesAsync(task, self, engine, ct);
+        var hostname = spec.Hostname is { } template ? SwarmPlaceholderExpander.Expand(template, values) : null;
+        if (hostname?.Length > ContainerSpec.LongestHostname)
+            throw EngineException.Refused(null, new EngineCallDescription("create the container"), $"its hostname {hostname} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.LongestHostname}");
+        return spec with
+        {
+            Hostname = hostname,
+            Environment = spec.Environment.ToDictionary(e => e.Key, e => SwarmPlaceholderExpander.Expand(e.Value, values)),
+            Mounts = [.. spec.Mounts.Select(m => IsFilled(m) ? m with { Source = SwarmPlaceholderExpander.Expand(m.Source ?? "", values) } : m)],
+        };
+    }
+
+    private static IEnumerable<string> TextsOf(ContainerSpec spec) =>
+        spec.Environment.Values.Append(spec.Hostname ?? "").Concat(spec.Mounts.Where(IsFilled).Select(m => m.Source ?? ""));
+
+    // The manager has expanded the names of volumes.
+    private static bool IsFilled(Mount mount) => mount is { Type: MountType.Bind, Source: not null };
+
+    /// <returns>The values of <see cref="SwarmPlaceholderExpander.Fields"/>.</returns>
+    public static async Task<IReadOnlyDictionary<string, string>> ValuesAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
+    {
+        var info = await engine.InfoAsync(ct);
+        return new Dictionary<string, string>(AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, self.Id, self.Name))
+        {
+            [SwarmPlaceholderExpander.NodeOs] = info.OsType ?? "",
+            [SwarmPlaceholderExpander.NodeArchitecture] = info.Architecture ?? "",
+        };
+    }
+}

@@ -1,0 +1,21 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Worker.Tasks;
+
+/// <summary>
+/// Identity of this worker. The id is stored in its data folder: a new folder is a new node, an equal hostname is not
+/// the same node.
+/// </summary>
+/// <param name="Address">The address at which others reach this node.</param>
+internal sealed record WorkerIdentity(NodeId Id, string Name, string Address)
+{
+    /// <inheritdoc cref="Model.Wire.WorkerHello.Process"/>
+    public string? Process { get; init; }
+
+    /// <summary>Null if WireGuard is not installed.</summary>
+    public WireGuardIdentity? Mesh { get; init; }
+
+    /// <summary>Finds the address anew, for each session: the machine may have got another. Null: it was given, and stays.</summary>
+    public Func<string>? DetectAddress { get; init; }
+}

@@ -1,0 +1,18 @@
+using System.CommandLine;
+using Gantry.Cli.Output;
+
+namespace Gantry.Commands;
+
+/// <summary>Settings of a server or worker. Flags take precedence over <c>GANTRY_*</c>, and these over the configuration file.</summary>
+internal sealed class LayeredConfiguration(ParseResult parsed, CliEnvironment environment, IReadOnlyDictionary<string, string> file)
+{
+    /// <returns><c>GANTRY_DATA_DIR</c> for <c>--data-dir</c>.</returns>
+    public static string GetVariableName(Option option) => $"GANTRY_{option.Name.TrimStart('-').Replace('-', '_').ToUpperInvariant()}";
+
+    public string? Variable(string name) => environment.Variable(name);
+
+    public string? Given(Option<string?> option) =>
+        parsed.GetValue(option) ?? environment.Variable(GetVariableName(option)) ?? file.GetValueOrDefault(ServerAndWorkerOptions.NameOf(option));
+
+    public string Value(Option<string?> option, string otherwise) => Given(option) ?? otherwise;
+}

@@ -1,0 +1,75 @@
+using System.Globalization;
+using System.Net;
+using System.Text;
+using Gantry.Cli.Output;
+using Gantry.Manager.Features.Ingress;
+
+namespace Gantry.Commands;
+
+/// <summary>Parses and checks the values of <c>gantry server</c>'s flags before anything is created.</summary>
+internal static class ServerOptionsParser
+{
+    // sockaddr_un(7): 108 bytes including the terminating zero.
+    private const int LongestSocketPath = 107;
+
+    /// <exception cref="CliException">The address or port is missing or invalid.</exception>
+    public static IPEndPoint Endpoint(string flag, string text) =>
+        IPEndPoint.TryParse(text, out var endpoint) && endpoint.Port != 0
+            ? endpoint
+            : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid address and port.", "Use an address such as 127.0.0.1:4000 or [::1]:4000.");
+
+    /// <exception cref="CliException">Not a port number.</exception>
+    public static int Port(string flag, string text) => ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) && port != 0
+        ? port
+        : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid port.", "Use a number from 1 to 65535.");
+
+    /// <param name="directory">Null: Let's Encrypt.</param>
+    /// <param name="roots">A file; null: none.</param>
+    /// <exception cref="CliException">The address is no URL, or the file cannot be read.</exception>
+    public static AcmeSettings Acme(string? directory, string? email, string? roots)
+    {
+        var address = AcmeSettings.LetsEncrypt;
+        if (directory is not null && !(Uri.TryCreate(directory, UriKind.Absolute, out address) && address.Scheme == Uri.UriSchemeHttps))
+            throw new CliException(ExitCode.Usage, $"--acme-directory '{directory}' is not a valid HTTPS URL.", $"Use a URL such as {AcmeSettings.LetsEncrypt}.");
+        try
+        {
+            return new AcmeSettings(address, email, roots is null ? null : File.ReadAllText(roots));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Usage, $"Cannot read --acme-ca: {e.Message}", "Check that the path is a file and that you have permission to read it.", e);
+        }
+    }
+
+    /// <returns>The first line of the file.</returns>
+    /// <exception cref="CliException">The file cannot be read or is empty.</exception>
+    public static string Passphrase(string file)
+    {
+        try
+        {
+            return File.ReadLines(file).FirstOrDefault() is { Length: > 0 } passphrase
+                ? passphrase
+                : throw new CliException(ExitCode.Usage, $"--secrets-passphrase-file {file} is empty.", "Write the passphrase on the first line of the file.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Usage, $"Cannot read --secrets-passphrase-file: {e.Message}", "Check that the path is a file and that you have permission to read it.", e);
+        }
+    }
+
+    /// <returns>The absolute path.</returns>
+    /// <exception cref="CliException">It is longer than the limit for sockets.</exception>
+    public static string SocketPath(string text)
+    {
+        var path = Path.GetFullPath(text);
+        var length = Encoding.UTF8.GetByteCount(path);
+        return length <= LongestSocketPath
+            ? path
+            : throw new CliException(ExitCode.Usage, $"--socket {path} is {length} bytes long; the limit for socket paths is {LongestSocketPath}.", "Use a shorter path.");
+    }
+
+    /// <exception cref="CliException">It is neither an IP address nor a DNS name.</exception>
+    public static string Host(string flag, string text) => Uri.CheckHostName(text) is UriHostNameType.IPv4 or UriHostNameType.IPv6 or UriHostNameType.Dns
+        ? text
+        : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid IP address or DNS name.", "Use a value such as 192.0.2.1, 2001:db8::1 or gantry.example.com, without a port.");
+}

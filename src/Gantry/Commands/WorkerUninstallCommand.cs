@@ -1,0 +1,62 @@
+using System.CommandLine;
+using Gantry.Cli.Commands;
+using Gantry.Cli.Output;
+using Gantry.Model.Ids;
+using Gantry.Roles;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Networking;
+using Gantry.Worker.Networking.Mesh;
+using Gantry.Worker.Session.Https;
+using Gantry.Worker.Tasks;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gantry.Commands;
+
+/// <summary><c>gantry worker uninstall</c></summary>
+internal static class WorkerUninstallCommand
+{
+    public static Command Create(CliEnvironment environment)
+    {
+        var dataDir = TextOption.Create("--data-dir", "Data directory of the worker (default /var/lib/gantry)", "DIR");
+        var engine = TextOption.Create("--engine", "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)", "unix://PATH");
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation" };
+        var command = new Command("uninstall", "Remove everything that a stopped worker created on this machine: containers, secrets, networks, firewall rules, the mesh network and the data directory. Images and volumes are not removed")
+        {
+            dataDir, engine, yes,
+        };
+        command.SetAction(async (parsed, ct) =>
+        {
+            var values = new LayeredConfiguration(parsed, environment, new Dictionary<string, string>());
+            var folder = Path.GetFullPath(values.Value(dataDir, "/var/lib/gantry"));
+            var node = new NodeCredentialsStore(folder).Read() ?? throw new CliException(ExitCode.NotFound, $"{folder} is not the data directory of a worker.", "Specify the data directory with --data-dir.");
+            using var held = await WorkerSingleInstanceLock.TakeAsync(folder, TimeSpan.Zero, TimeProvider.System, ct);
+            var printer = new Printer(environment);
+            if (!parsed.GetValue(yes) && !await ConfirmationPrompt.OfAsync(printer, $"Remove all containers of node {node.Name} and the data directory {folder}?", ct))
+                return ExitCode.Error;
+
+            using var docker = new DockerEngine(EngineAddress.From(values.Given(engine), values.Variable("DOCKER_HOST")), TimeProvider.System);
+            var (containers, networks) = await RemoveAsync(docker, node.ClusterId, ct);
+            await new PortRouteReconciler(node.ClusterId[..RandomId.ShownLength], NullLogger<PortRouteReconciler>.Instance).RemoveAllAsync(ct);
+            await new MeshInterface(WorkerComponents.MeshNameOf(node.Id), key: null).RemoveAsync(ct);
+            TaskSecretFiles.RemoveFolder(TaskSecretFiles.FolderOf(node.Id));
+            Directory.Delete(folder, recursive: true);
+            printer.Line($"Removed {containers} containers, {networks} networks, the firewall rules and the data directory {folder}.");
+            printer.Note($"The cluster still lists the node. Remove it with 'gantry node rm {node.Name}'.");
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static async Task<(int Containers, int Networks)> RemoveAsync(DockerEngine engine, string clusterId, CancellationToken ct)
+    {
+        var ours = EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}");
+        var containers = await engine.Containers.ListAsync(ours, all: true, ct);
+        foreach (var container in containers)
+            await engine.Containers.RemoveAsync(container.Id, force: true, volumes: false, ct);
+        var networks = await engine.Networks.ListAsync(ours, ct);
+        foreach (var network in networks)
+            await engine.Networks.RemoveAsync(network.Id, ct);
+        return (containers.Count, networks.Count);
+    }
+}

@@ -1,0 +1,27 @@
+using System.Diagnostics;
+using Gantry.Cli.Output;
+
+namespace Gantry.Doctor;
+
+/// <summary>Checks whether the engine can be used. Pure.</summary>
+internal static class EngineCheck
+{
+    /// <param name="address">As <c>unix:///PATH</c>.</param>
+    public static DoctorCheck Of(string address, EngineConnectionResult engine) => engine switch
+    {
+        EngineConnectionResult.NoSocket => DoctorCheck.Fail(
+            "engine", $"No Docker socket found at {address}.",
+            "Install and start Docker: apt-get install docker.io (dnf install moby-engine, apk add docker). Or specify its socket with --engine."),
+        EngineConnectionResult.PermissionDenied => DoctorCheck.Fail("engine", $"Permission denied while opening {address}.", "Run as root, or run usermod -aG docker $USER and log in again."),
+        EngineConnectionResult.Unresponsive { Reason: var reason } => DoctorCheck.Fail(
+            "engine", $"{address}: {reason}.", "Restart Docker with systemctl restart docker. To see its log, run journalctl -u docker."),
+        EngineConnectionResult.Unsupported { Reason: var reason } => DoctorCheck.Fail(
+            "engine", $"{address}: {reason}.", "Install Docker Engine 20.10 or newer, or specify another socket with --engine."),
+        EngineConnectionResult.Available { Os: not "linux" } told => DoctorCheck.Fail(
+            "engine", $"Docker {told.Version} runs {told.Os} containers, not Linux containers.", "Use a Docker Engine that runs Linux containers."),
+        EngineConnectionResult.Available { IsRootless: true } told => DoctorCheck.Warn(
+            "engine", $"Docker {told.Version} runs in rootless mode: published ports and resource limits may not work.", "Use a Docker Engine that runs as root: --engine unix:///var/run/docker.sock"),
+        EngineConnectionResult.Available told => DoctorCheck.Pass("engine", $"{told.Version}, API {told.Api}, {told.StorageDriver}"),
+        _ => throw new UnreachableException(),
+    };
+}

@@ -1,0 +1,46 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Gantry.Worker.Networking;
+
+namespace Gantry.Doctor;
+
+/// <summary>Finds the processes that use the ports of a server or worker.</summary>
+internal static partial class PortProbe
+{
+    private const int DnsPort = 53;
+
+    // An address reserved for documentation: only a listener on all addresses conflicts with it.
+    private static readonly IPAddress Nowhere = IPAddress.Parse("192.0.2.53");
+
+    public static async Task<IReadOnlyList<PortProbeResult>> ReadAsync(
+        MachineProbeSettings target, DataFolderProbeResult folder, IReadOnlyList<IPAddress> gateways, CancellationToken ct)
+    {
+        var listening = await ListeningPorts.ReadAsync(ct);
+        List<PortProbeResult> ports = [];
+        var (api, telemetry) = (target.ApiListen, target.TelemetryListen);
+        if (folder.HasServer || !folder.HasNode)
+        {
+            var need = folder.HasServer ? PortRequirementLevel.Now : PortRequirementLevel.AsServer;
+            ports.Add(new($"{api.Port}", "the control API and workers", need, Tcp(api), "set another port with --api-listen ADDR:PORT"));
+            ports.Add(new($"{telemetry.Port}", "health and metrics", need, Tcp(telemetry), "set another port with --telemetry-listen ADDR:PORT"));
+        }
+
+        ports.Add(new(
+            $"{DnsPort}", "DNS for containers, on the addresses of this machine in the container networks", PortRequirementLevel.Now,
+            gateways.Prepend(Nowhere).Select(a => Tcp(new IPEndPoint(a, DnsPort)) ?? Udp(new IPEndPoint(a, DnsPort))).FirstOrDefault(h => h is not null),
+            "configure it to listen only on its own addresses (dnsmasq: bind-dynamic and listen-address=127.0.0.1; BIND: listen-on)"));
+        if (target.DnsListen is { } names)
+            ports.Add(new($"{names.Port}", "DNS for processes on this machine", PortRequirementLevel.Perhaps, Udp(names) ?? Tcp(names), "set another port with --dns-listen ADDR:PORT, or turn it off with --dns-listen off"));
+        return ports;
+
+        PortHolder? Tcp(IPEndPoint at) => HolderOf(listening.HolderOf(at.Address, at.Port, PortProtocol.Tcp, []));
+
+        PortHolder? Udp(IPEndPoint at) => HolderOf(listening.HolderOf(at.Address, at.Port, PortProtocol.Udp, []));
+    }
+
+    private static PortHolder? HolderOf(string? text) =>
+        text is null ? null : new PortHolder(NamedProcess().Match(text) is { Success: true } match ? match.Groups[1].Value : null, text);
+
+    [GeneratedRegex(@"^process (.+) \(pid \d+\) on ")]
+    private static partial Regex NamedProcess();
+}

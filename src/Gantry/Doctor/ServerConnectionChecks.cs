@@ -1,0 +1,144 @@
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Doctor;
+
+/// <summary>Checks the connection from the command line to the server, nearest part first, and stops at the first problem.</summary>
+/// <param name="machine">The role of this machine; null if it can be neither server nor worker.</param>
+internal sealed class ServerConnectionChecks(CommandContext session, DataFolderProbeResult? machine)
+{
+    private readonly List<DoctorCheck> _checks = [];
+
+    /// <summary>Whether the target server is on another machine.</summary>
+    public bool IsElsewhere
+    {
+        get
+        {
+            try
+            {
+                return session.Target.Addresses.Any(a => a is not ApiAddress.UnixSocketAddress);
+            }
+            catch (CliException)
+            {
+                // RunAsync reports the error.
+                return false;
+            }
+        }
+    }
+
+    public async Task<IReadOnlyList<DoctorCheck>> RunAsync(CancellationToken ct)
+    {
+        if (!CheckContexts() || TargetOf() is not { } target)
+            return _checks;
+        if (IsNobody(target))
+        {
+            // A worker connects to its manager by itself; its administrator may have no access to the server.
+            _checks.Clear();
+            if (machine is not { HasNode: true })
+                Add("server", DoctorCheckResult.Warn, "No server is running on this machine, and no other server is configured.", "Start a server with gantry server, make this machine a worker with gantry worker --join, or select a server with --host.");
+            return _checks;
+        }
+
+        foreach (var socket in target.Addresses.OfType<ApiAddress.UnixSocketAddress>())
+            CheckSocket(socket.Path);
+        await CheckServerAsync(target, ct);
+        return _checks;
+    }
+
+    private bool IsNobody(ApiClientConfiguration target) => machine is { HasServer: false } &&
+        target.Addresses is [ApiAddress.UnixSocketAddress { Path: ApiAddress.DefaultSocketPath }] && !File.Exists(ApiAddress.DefaultSocketPath);
+
+    private void Pass(string name, string detail) => Add(name, DoctorCheckResult.Pass, detail, fix: null);
+
+    private void Fail(string name, string detail, string? fix) => Add(name, DoctorCheckResult.Fail, detail, fix);
+
+    private void Add(string name, DoctorCheckResult result, string detail, string? fix) => _checks.Add(new DoctorCheck(name, DoctorCheckComponent.Server, result, detail, fix));
+
+    private bool CheckContexts()
+    {
+        var file = CliContextFile.Of(session.Environment.Variable);
+        try
+        {
+            var contexts = file.Load();
+            var open = File.Exists(file.Path) &&
+                (File.GetUnixFileMode(file.Path) & ~(UnixFileMode.UserRead | UnixFileMode.UserWrite)) != 0;
+            if (open)
+                Fail("context file", $"{file.Path} is readable by other users and contains tokens.", $"chmod 600 {file.Path}");
+            else
+                Pass("context file", contexts.Contexts.Count == 0 ? "not needed for the local socket" : file.Path);
+            return true;
+        }
+        catch (CliException e)
+        {
+            Fail("context file", e.Message, e.Hint);
+            return false;
+        }
+    }
+
+    private ApiClientConfiguration? TargetOf()
+    {
+        try
+        {
+            var target = session.Target;
+            Pass("server address", target.ToString());
+            return target;
+        }
+        catch (CliException e)
+        {
+            Fail("server address", e.Message, e.Hint);
+            return null;
+        }
+    }
+
+    private void CheckSocket(string path)
+    {
+        if (!File.Exists(path))
+            Fail("socket", $"{path} does not exist.", "Start the server with gantry server, or select another with --host.");
+        else if ((File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) == 0)
+            Pass("socket", path);
+        else
+            Fail("socket", $"{path} is accessible to every user of this machine.", $"chmod o-rw {path}");
+    }
+
+    private async Task CheckServerAsync(ApiClientConfiguration target, CancellationToken ct)
+    {
+        try
+        {
+            await using (var answer = await session.Api.OpenAsync(ApiRequest.Get(ApiPathBuilder.Of("system")), ct))
+                CheckClock(answer);
+            var system = await session.Api.GetAsync(ApiPathBuilder.Of("system"), ApiJsonContext.Default.ServerStatus, ct);
+            Pass("server", system.Version == ProductVersion.Text
+                ? $"{system.Version} on {system.NodeName}"
+                : $"{system.Version} on {system.NodeName}; this client is {ProductVersion.Text}");
+            foreach (var check in system.Checks)
+                Add(check.Name, check.Problem is null ? DoctorCheckResult.Pass : DoctorCheckResult.Fail, check.Problem ?? check.Detail ?? "", fix: null);
+            await CheckNodesAsync(ct);
+        }
+        catch (CliException e)
+        {
+            Fail("server", $"{target}: {e.Message}", e.Hint);
+        }
+    }
+
+    private void CheckClock(HttpExchange answer)
+    {
+        // For a server on this machine, both clocks are the same.
+        if (IsElsewhere && answer.Response.Headers.Date is { } there)
+            _checks.Add(ClockCheck.Of(there - session.Time.GetUtcNow(), "server") with { Name = "server clock", Part = DoctorCheckComponent.Server });
+    }
+
+    private async Task CheckNodesAsync(CancellationToken ct)
+    {
+        var nodes = await session.Api.GetAsync(ApiPathBuilder.Of("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct);
+        foreach (var node in nodes.Items)
+        {
+            if (node is { State: NodeState.Ready, Problem: null })
+                Pass($"node {node.Name}", $"engine {node.Facts.EngineVersion}, {node.Tasks} tasks");
+            else
+                Fail($"node {node.Name}", node.Problem ?? $"The state of the node is {node.State}.", $"Run gantry node inspect {node.Name} for details, and gantry doctor on that machine.");
+        }
+    }
+}

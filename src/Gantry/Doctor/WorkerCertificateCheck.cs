@@ -1,0 +1,34 @@
+using Gantry.Cli.Output;
+
+namespace Gantry.Doctor;
+
+/// <summary>Checks how long the worker's certificate is still valid. Pure.</summary>
+internal static class WorkerCertificateCheck
+{
+    // A manager that was down for a day is no reason for a warning.
+    private static readonly TimeSpan LateRenewal = TimeSpan.FromDays(1);
+
+    public static IEnumerable<DoctorCheck> Of(DataFolderProbeResult folder, DateTimeOffset now)
+    {
+        if (folder.CertificateEnd is not { } end)
+            yield break;
+        if (end <= now)
+        {
+            yield return DoctorCheck.Fail(
+                "certificate", $"The node's certificate expired on {Day(end)}: managers reject it.",
+                "Run gantry node token create on a manager, then start gantry worker on this machine with the printed --join and --token.");
+        }
+        else if (folder.RenewAt is { } renew && renew + LateRenewal < now)
+        {
+            yield return DoctorCheck.Warn(
+                "certificate", $"The node's certificate expires on {Day(end)} and should have been renewed on {Day(renew)}.",
+                "Check that gantry worker is running, and see its log for the reason why the certificate was not renewed.");
+        }
+        else
+        {
+            yield return DoctorCheck.Pass("certificate", $"valid until {Day(end)}, renewed automatically");
+        }
+    }
+
+    private static string Day(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd}";
+}

@@ -1,0 +1,41 @@
+using System.Net;
+using Gantry.Manager.Features.Ingress;
+using Gantry.Model.Networks;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Ingress;
+
+namespace Gantry.Roles;
+
+/// <summary>Settings of a server. It opens only paths under the data directory, and the socket.</summary>
+/// <param name="Advertise">Address or name at which others reach this machine.</param>
+internal sealed record ServerSettings(
+    string DataDirectory,
+    string SocketPath,
+    EngineAddress Engine,
+    IPEndPoint ApiListen,
+    IPEndPoint TelemetryListen,
+    string Advertise,
+    string Name,
+    IPEndPoint? DnsListen,
+    int MeshPort)
+{
+    /// <summary>Protects the keys of secrets. Null: none was given, and the secrets are locked if they have one.</summary>
+    public string? SecretsPassphrase { get; init; }
+
+    public string StorePath => Path.Combine(DataDirectory, "state.db");
+
+    /// <summary>The address that workers and clients on other machines connect to.</summary>
+    public string ManagerAddress => $"https://{NetworkSubnetCalculator.JoinHostPort(Advertise, ApiListen.Port)}";
+
+    /// <summary>Null: the web UI is only at the API's address.</summary>
+    public IPEndPoint? UiListen { get; init; }
+
+    /// <summary>Further DNS names and IP addresses by which clients reach this server.</summary>
+    public IReadOnlyList<string> TlsSans { get; init; } = [];
+
+    public AcmeSettings Acme { get; init; } = new(AcmeSettings.LetsEncrypt);
+
+    public IngressListenerSettings Ingress { get; init; } = new(null, null);
+
+    public WorkerSettings Worker => new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort) { Ingress = Ingress };
+}

@@ -1,0 +1,17 @@
+using System.Net;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Ingress;
+
+namespace Gantry.Roles;
+
+/// <summary>Settings of a worker, whether standalone or inside a server.</summary>
+/// <param name="Advertise">Address or name at which others reach this machine.</param>
+/// <param name="Name">The preferred name of the node.</param>
+/// <param name="MeshPort">UDP port on which other nodes reach this one through WireGuard.</param>
+internal sealed record WorkerSettings(string DataDirectory, EngineAddress Engine, string Advertise, string Name, IPEndPoint? DnsListen, int MeshPort)
+{
+    public IngressListenerSettings Ingress { get; init; } = new(null, null);
+
+    /// <summary>Nobody gave <see cref="Advertise"/>.</summary>
+    public bool IsAdvertiseDetected { get; init; }
+}

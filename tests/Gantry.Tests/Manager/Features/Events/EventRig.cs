@@ -1,0 +1,152 @@
+using System.Text;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Events;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Sqlite;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Wire;
+using Gantry.Tests.Manager.State;
+using Gantry.Tests.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gantry.Tests.Manager.Features.Events;
+
+/// <summary>A server's store and keys, with events that are sealed, and that a test changes behind the server's back.</summary>
+internal sealed class EventRig : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly TemporaryFolder _folder = new();
+
+    public ManualTime Time { get; } = new();
+
+    private string Path => _folder.File("data/state.db");
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    /// <summary>Runs a server that writes these events, each in a commit of its own, and stops.</summary>
+    public Task HappenAsync(params IEnumerable<string> messages) => RunAsync(async store =>
+    {
+        foreach (var message in messages)
+            await HappenAsync(store, message);
+    });
+
+    public async Task HappenAsync(StateStore store, string message) =>
+        await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(Time.GetUtcNow(), "test", message)), Ct);
+
+    /// <summary>Runs a server that seals events for as long as the work takes.</summary>
+    public async Task RunAsync(Func<StateStore, Task> work)
+    {
+        await using var store = await OpenAsync();
+        using var leadership = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        var sealing = new EventSealer(store, Key(), Time, NullLogger<EventSealer>.Instance).RunAsync(leadership.Token);
+        await work(store);
+        await leadership.CancelAsync();
+        await sealing.WaitAsync(Patience, TimeProvider.System, Ct);
+    }
+
+    /// <summary>What somebody with access to the file does while no server runs.</summary>
+    public void Change(Action<DatabaseConnection> change)
+    {
+        using var database = DatabaseConnection.Open(Path);
+        change(database);
+
+        // Whoever does this can also count and write checksums.
+        var revision = new ClusterRevision(database.ReadNumber("SELECT epoch FROM meta"), database.ReadNumber("SELECT revision FROM meta"));
+        var objects = database.ReadNumber("SELECT count(*) FROM objects");
+        database.Execute($"UPDATE meta SET objects = {objects}, checksum = {Schema.MetaChecksum(revision, objects)}");
+    }
+
+    /// <summary>Writes an event into the file, or over the one that is there.</summary>
+    public static void Write(DatabaseConnection database, long revision, string message)
+    {
+        using var insert = database.Prepare($"INSERT OR REPLACE INTO events ({EventBatchRowMapper.Columns}) VALUES (?1, ?2, ?3, ?4, ?5)");
+        EventBatchRowMapper.Bind(insert, new EventBatch(revision, [new ClusterEvent(State.SampleObjects.Time, "test", message)]));
+        insert.Run();
+    }
+
+    /// <summary>The revision number of the event with this message.</summary>
+    public static long RevisionOf(DatabaseConnection database, string message) =>
+        database.ReadNumber($"SELECT revision FROM events WHERE value LIKE '%\"{message}\"%'");
+
+    public async Task<EventIntegrityReport> VerifyAsync()
+    {
+        await using var store = await OpenAsync();
+        return await new EventIntegrityVerifier(store, Key()).RunAsync(Ct);
+    }
+
+    /// <summary>Problems as <c>missing 1..3</c>: their kind, and the messages of the events around them.</summary>
+    public async Task<string> ProblemsAsync() => string.Join(", ", (await VerifyAsync()).Problems.Select(p =>
+        $"{p.Kind} {p.After?.Event.Message}..{p.Before?.Event.Message}{(p.Stored is { } stored ? $" {stored.Event.Message}" : "")}"));
+
+    public async Task<string> EventsAsync()
+    {
+        await using var store = await OpenAsync();
+        return await EventsAsync(store);
+    }
+
+    public static async Task<string> EventsAsync(StateStore store) =>
+        string.Join(' ', (await store.ReadEventsAsync(new EventQuery(ClusterRevision.None, int.MaxValue), Ct)).Select(e => e.Event.Message));
+
+    /// <param name="name">A folder that does not exist yet.</param>
+    public void CopyTo(string name) => Copy("data", name);
+
+    public void Restore(string name)
+    {
+        Directory.Delete(_folder.File("data"), recursive: true);
+        Copy(name, "data");
+    }
+
+    /// <summary>Restores the store alone: the keys stay as they are.</summary>
+    public void RestoreStore(string name)
+    {
+        foreach (var file in Directory.GetFiles(_folder.File("data"), "state.db*"))
+            File.Delete(file);
+        foreach (var file in Directory.GetFiles(_folder.File(name), "state.db*"))
+            File.Copy(file, _folder.File($"data/{System.IO.Path.GetFileName(file)}"));
+    }
+
+    /// <summary>Changes the newest seal, as somebody without the key can.</summary>
+    public void ChangeSeal(Func<EventSeal, EventSeal> change) => Change(database =>
+    {
+        var kind = (long)StoredObjectKind.EventSeal;
+        var key = database.ReadTexts($"SELECT max(key) FROM objects WHERE kind = {kind}").Single();
+        var modified = database.ReadNumber($"SELECT modified FROM objects WHERE kind = {kind} AND key = '{key}'");
+        var value = JsonWithoutDefaults.WriteBytes(change(JsonWithoutDefaults.Read<EventSeal>(Encoding.UTF8.GetBytes(database.ReadTexts($"SELECT value FROM objects WHERE kind = {kind} AND key = '{key}'").Single()))));
+        var name = SqliteRowKey.Of("", key, stackalloc byte[SqliteRowKey.MostBytes]);
+        using var update = database.Prepare($"UPDATE objects SET checksum = ?1, value = ?2 WHERE kind = {kind} AND key = '{key}'");
+        update.Bind(1, RowChecksum.Of(kind, modified, name.Whole, value)).Bind(2, value).Run();
+    });
+
+    /// <summary>Lets time pass until it is so: the sealing goes on in a thread of its own after each step of the clock.</summary>
+    public async Task AdvanceUntilAsync(Func<Task<bool>> isSo)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        patience.CancelAfter(Patience);
+        for (; !await isSo(); Time.Advance(TimeSpan.FromSeconds(5)))
+        {
+            patience.Token.ThrowIfCancellationRequested();
+            await Task.Yield();
+        }
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    public EventSealSigner Key() => EventSealSigner.Open(EncryptionKeyStore.In(_folder.File("data")));
+
+    public void DeleteKey() => File.Delete(_folder.File("data/keys/events.key"));
+
+    private Task<StateStore> OpenAsync() => StateStore.OpenAsync(new SqliteBackend(Path), IdGenerator.Seeded(1), Time, NullLogger<StateStore>.Instance, Ct);
+
+    private void Copy(string from, string to)
+    {
+        foreach (var file in Directory.GetFiles(_folder.File(from), "*", SearchOption.AllDirectories))
+        {
+            var copy = System.IO.Path.Combine(_folder.File(to), System.IO.Path.GetRelativePath(_folder.File(from), file));
+            Directory.CreateDirectory(System.IO.Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+    }
+}

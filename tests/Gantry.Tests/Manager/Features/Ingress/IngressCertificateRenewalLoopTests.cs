@@ -1,0 +1,118 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Memory;
+using Gantry.Model.Certificates;
+using Gantry.Model.Ids;
+using Gantry.Model.Ingress;
+using Microsoft.Extensions.Logging.Abstractions;
+using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
+
+namespace Gantry.Tests.Manager.Features.Ingress;
+
+/// <summary>What an ACME server that does not do its work may cost, and what not.</summary>
+public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    private readonly TcpListener _acme = new(IPAddress.Loopback, 0);
+    private readonly CancellationTokenSource _leadership = new();
+    private StateStore _store = null!;
+    private Task _leading = Task.CompletedTask;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _acme.Start();
+        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _leadership.CancelAsync();
+        await _leading;
+        await _store.DisposeAsync();
+        _acme.Dispose();
+        _leadership.Dispose();
+    }
+
+    [Fact]
+    public async Task While_the_server_is_silent_other_hosts_get_their_certificates()
+    {
+        Lead();
+        await RouteAsync("web", "slow.test", IngressTlsKeywords.Auto);
+        using var asked = await _acme.AcceptTcpClientAsync(Ct);
+
+        await RouteAsync("api", "own.test", IngressTlsKeywords.Internal);
+
+        Assert.Equal(1, (await WhenAsync(GeneratedIngressCertificateNames.OfInternal("own.test"))).Version);
+        Assert.Null(_store.Current.FindCertificate(GeneratedIngressCertificateNames.OfAcme("slow.test")));
+    }
+
+    [Theory]
+    [InlineData("200 OK", "[]")]
+    [InlineData("200 OK", "<html>")]
+    [InlineData("503 Service Unavailable", "{}")]
+    public async Task Whatever_the_server_responds_it_is_left_alone_for_a_while_and_the_reason_is_kept(string status, string body)
+    {
+        Lead();
+        await RouteAsync("web", "bad.test", IngressTlsKeywords.Auto);
+        using (var asked = await _acme.AcceptTcpClientAsync(Ct))
+        {
+            _ = await asked.GetStream().ReadAsync(new byte[4096], Ct);
+            await asked.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
+        }
+
+        var certificate = await WhenAsync(GeneratedIngressCertificateNames.OfAcme("bad.test"));
+        Assert.EndsWith(".", certificate.Problem, StringComparison.Ordinal);
+        Assert.True(certificate.RetryAt > TimeProvider.System.GetUtcNow().AddSeconds(30));
+    }
+
+    [Fact]
+    public async Task A_server_that_limits_the_rate_is_left_alone_for_as_long_as_it_asks()
+    {
+        Lead();
+        await RouteAsync("web", "many.test", IngressTlsKeywords.Auto);
+        var directory = $$"""{"newNonce":"http://{{_acme.LocalEndpoint}}/nonce","newAccount":"http://{{_acme.LocalEndpoint}}/account"}""";
+        foreach (var (head, body) in new[] { ("200 OK", directory), ("200 OK\r\nReplay-Nonce: a", ""), ("429 Too Many Requests\r\nRetry-After: 10800", """{"detail":"Too many orders."}""") })
+        {
+            using var asked = await _acme.AcceptTcpClientAsync(Ct);
+            _ = await asked.GetStream().ReadAsync(new byte[4096], Ct);
+            await asked.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
+            await asked.GetStream().CopyToAsync(Stream.Null, Ct);
+        }
+
+        var certificate = await WhenAsync(GeneratedIngressCertificateNames.OfAcme("many.test"));
+        Assert.Contains("Too many orders.", certificate.Problem, StringComparison.Ordinal);
+        Assert.Equal(TimeProvider.System.GetUtcNow().AddHours(3), certificate.RetryAt!.Value, TimeSpan.FromMinutes(1));
+    }
+
+    private void Lead()
+    {
+        var settings = new AcmeSettings(new Uri($"http://{_acme.LocalEndpoint}/dir"));
+        _leading = new IngressCertificateRenewalLoop(_store, new DataKeyCipher(new byte[32]), settings, TimeProvider.System, NullLogger<IngressCertificateRenewalLoop>.Instance).RunAsync(_leadership.Token);
+    }
+
+    private async Task RouteAsync(string service, string host, string tls)
+    {
+        var made = new SampleObjects().Service(service);
+        await _store.UpdateAsync(tx => tx.Put(made with { FileSpec = made.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = [host], Tls = tls }] } }), Ct);
+    }
+
+    private async Task<StoredIngressCertificate> WhenAsync(string name)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        patience.CancelAfter(Patience);
+        while (true)
+        {
+            var state = _store.Current;
+            if (state.FindCertificate(name) is { } found)
+                return found;
+            await _store.ChangedAsync(state.Revision, patience.Token);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.State;
+using Gantry.Model.Certificates;
+using Gantry.Model.Ingress;
+using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
+
+namespace Gantry.Tests.Manager.Features.Ingress;
+
+/// <summary>Certificates are made once, renewed in time, and not asked for again and again when that fails.</summary>
+public sealed class RequiredIngressCertificateFinderTests
+{
+    private static readonly DateTimeOffset Now = SampleObjects.Time;
+
+    private readonly Transaction _tx = SampleObjects.Draft();
+    private readonly DataKeyCipher _box = new(new byte[32]);
+
+    public RequiredIngressCertificateFinderTests()
+    {
+        var made = new SampleObjects().Service("web");
+        _tx.Put(made with
+        {
+            FileSpec = made.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = ["auto.test"], Tls = IngressTlsKeywords.Auto }, new IngressRoute(80) { Hosts = ["own.test"], Tls = IngressTlsKeywords.Internal }] },
+        });
+    }
+
+    [Fact]
+    public void Until_an_acme_server_has_issued_one_the_clusters_own_is_shown() =>
+        Assert.Equal(["auto:auto.test", "internal:auto.test", "internal:own.test"], Due(Now));
+
+    [Fact]
+    public void One_is_renewed_when_a_third_of_its_life_is_left()
+    {
+        var authority = IngressCertificateFactory.Authority(_box, Now);
+        var certificate = IngressCertificateFactory.Sign(new StoredIngressCertificate("internal:own.test", IngressCertificateSource.Internal, Now), "own.test", authority, _box, Now);
+        _tx.Put(certificate);
+
+        var life = certificate.ValidUntil - certificate.ValidFrom;
+        Assert.DoesNotContain("internal:own.test", Due(certificate.ValidFrom + (life * 0.66)));
+        Assert.Contains("internal:own.test", Due(certificate.ValidFrom + (life * 0.67)));
+        Assert.Equal((1, "own.test"), (certificate.Version, Assert.Single(certificate.Hosts)));
+    }
+
+    [Fact]
+    public void After_a_failure_the_server_is_left_alone_for_a_while()
+    {
+        _tx.Put(new StoredIngressCertificate("auto:auto.test", IngressCertificateSource.Acme, Now) { Problem = "no", RetryAt = Now.AddMinutes(1) });
+
+        Assert.DoesNotContain("auto:auto.test", Due(Now));
+        Assert.Contains("auto:auto.test", Due(Now.AddMinutes(1)));
+    }
+
+    [Fact]
+    public void Those_of_routes_that_are_gone_go_too_but_one_of_an_acme_server_only_when_it_has_expired()
+    {
+        _tx.Put(new StoredIngressCertificate("internal:old.test", IngressCertificateSource.Internal, Now));
+        _tx.Put(new StoredIngressCertificate("auto:old.test", IngressCertificateSource.Acme, Now) { ValidUntil = Now.AddDays(1) });
+        _tx.Put(new StoredIngressCertificate("mine", IngressCertificateSource.File, Now));
+
+        Assert.Equal(["internal:old.test"], RequiredIngressCertificateFinder.Unneeded(_tx.State, Now));
+        Assert.Equal(["auto:old.test", "internal:old.test"], RequiredIngressCertificateFinder.Unneeded(_tx.State, Now.AddDays(1)));
+    }
+
+    private List<string> Due(DateTimeOffset now) => [.. RequiredIngressCertificateFinder.Due(_tx.State, now).Select(n => n.Name)];
+}

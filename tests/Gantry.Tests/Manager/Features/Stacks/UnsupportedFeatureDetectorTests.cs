@@ -1,0 +1,34 @@
+using Gantry.Manager.Operations;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Tests.Manager.Operations;
+
+namespace Gantry.Tests.Manager.Features.Stacks;
+
+/// <summary>What files may say and is not carried out yet is refused by name, or told.</summary>
+public sealed class UnsupportedFeatureDetectorTests
+{
+    public static TheoryData<ServiceSpec, string> Refused => new()
+    {
+        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Network = "container:db" } }), "'network_mode: container:db'" },
+        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Pid = "container:x" } }), "'pid: container:x'" },
+        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Ipc = "container:db" } }), "'ipc: container:db'" },
+        { Web(new ContainerSpec("shop-web") { PullPolicy = PullPolicy.Build }) with { Build = new BuildSpec(".") }, "'pull_policy: build'" },
+        { Web(new ContainerSpec("shop-web")) with { Build = new BuildSpec(".") { IsOnlySource = true } }, "'build'" },
+    };
+
+    [Theory]
+    [MemberData(nameof(Refused))]
+    public async Task What_cannot_be_carried_out_is_refused(ServiceSpec service, string key)
+    {
+        await using var rig = await ChangeRig.OpenAsync();
+
+        var outcome = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(new StackSpec("shop", [service], [], [])));
+
+        Assert.Matches($"'web' .*{key}", outcome.Reason);
+        Wording.Check(outcome.Reason);
+        Assert.Empty(rig.State.Stacks);
+    }
+
+    private static ServiceSpec Web(ContainerSpec container) => new("web", container);
+}

@@ -1,0 +1,75 @@
+using Gantry.Manager.Features.Tasks;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Tasks;
+using Gantry.Tests.Manager.Transport;
+using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
+
+namespace Gantry.Tests.Manager.Features.Tasks;
+
+/// <summary>Which tasks <c>gantry ps</c> and its relatives show.</summary>
+public sealed class TaskFilterTests
+{
+    private readonly SampleObjects _samples = new();
+    private readonly Transaction _tx = SampleObjects.Draft();
+    private readonly ServiceTask _running;
+    private readonly ServiceTask _failed;
+    private readonly ServiceTask _scaledDown;
+
+    public TaskFilterTests()
+    {
+        var web = _samples.Service("web");
+        _tx.Put(web);
+        _failed = _samples.Task(web, 1, state: TaskState.Failed, age: 5);
+        _running = _samples.Task(web, 1, state: TaskState.Running);
+        _scaledDown = _samples.Task(web, 2, state: TaskState.Shutdown) with { Desired = DesiredTaskState.Shutdown };
+        _tx.Put(_failed);
+        _tx.Put(_running);
+        _tx.Put(_scaledDown);
+    }
+
+    [Fact]
+    public void The_previous_tasks_of_a_slot_are_listed_on_request_and_those_of_removed_slots_only_with_all()
+    {
+        Assert.Equal([_running.Id], Listed(EndedTaskInclusionMode.None));
+        Assert.Equal([_failed.Id, _running.Id], Listed(EndedTaskInclusionMode.OfSlots));
+        Assert.Equal([_failed.Id, _running.Id, _scaledDown.Id], Listed(EndedTaskInclusionMode.All));
+    }
+
+    [Fact]
+    public void A_watch_shows_what_the_list_shows()
+    {
+        foreach (var history in Enum.GetValues<EndedTaskInclusionMode>())
+        {
+            var filter = new TaskFilter("shop", null, null, history);
+            Assert.Equal(Listed(history), _tx.State.Tasks.Where(t => filter.Shows(_tx.State, t)).OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt).Select(t => t.Id));
+        }
+
+        Assert.Contains(_failed.Id, new TaskFilter("shop", null, null, EndedTaskInclusionMode.OfSlots).Affected(_tx.State, _running));
+    }
+
+    [Fact]
+    public void A_task_that_has_ended_is_not_meant_to_run() =>
+        Assert.Equal(
+            (DesiredTaskState.Shutdown, DesiredTaskState.Running),
+            (TaskItemMapper.Of(_tx.State, _failed).Desired, TaskItemMapper.Of(_tx.State, _running).Desired));
+
+    [Fact]
+    public async Task The_api_lists_the_previous_tasks_after_a_restart()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.DeployedAsync();
+        (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart")).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenThroughAsync();
+
+        var current = await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem);
+        var withPrevious = await rig.GetAsync("/v1/tasks?service=web&previous=true", ApiJsonContext.Default.ListResponseTaskItem);
+
+        Assert.Equal(2 * current.Items.Count, withPrevious.Items.Count);
+        Assert.All(withPrevious.Items.ExceptBy(current.Items.Select(t => t.Id), t => t.Id), t => Assert.Equal("shutdown", t.State));
+    }
+
+    private IEnumerable<TaskId> Listed(EndedTaskInclusionMode history) =>
+        new TaskFilter("shop", null, null, history).In(_tx.State).Select(t => t.Id);
+}

@@ -1,0 +1,80 @@
+using System.Text;
+using System.Text.Json;
+using Gantry.Manager.Features.Telemetry;
+using Gantry.Manager.Operations;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Testing;
+using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
+
+namespace Gantry.Tests.Manager.Features.Telemetry;
+
+/// <summary>A task on each of four nodes, some of which are away, silent or slow.</summary>
+public sealed class TaskUsageCollectorTests
+{
+    private readonly ManualTime _time = new();
+    private readonly SampleObjects _samples = new();
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Nodes_that_cannot_be_asked_are_named_and_hold_up_no_other()
+    {
+        await using var rig = await ChangeRig.OpenAsync();
+        Node[] nodes = [_samples.Node("n1"), _samples.Node("n2") with { State = NodeState.Suspected }, _samples.Node("n3") with { State = NodeState.Down }, _samples.Node("n4")];
+        var service = _samples.Service("web");
+        List<ServiceTask> tasks = [.. nodes.Select((node, i) => _samples.Task(service, i + 1, node.Id, TaskState.Running))];
+        await rig.Store.UpdateAsync(
+            tx =>
+            {
+                tx.Put(service);
+                foreach (var node in nodes)
+                    tx.Put(node);
+                foreach (var task in tasks)
+                    tx.Put(task);
+            },
+            Ct);
+        var asked = new List<string>();
+        var streams = new WorkerStreamOpener(
+            async (id, _, ct) =>
+            {
+                var node = nodes.Single(n => n.Id == id);
+                asked.Add(node.Name);
+                if (node.Name == "n2")
+                    await Task.Delay(Timeout.InfiniteTimeSpan, _time, ct);
+                return node.Name == "n1" ? UsageOf(tasks[0]) : throw new WorkerConnectionException("Node n4 has no worker connected.");
+            },
+            IdGenerator.Seeded(5));
+
+        var reading = new TaskUsageCollector(rig.Store, streams, _time).ReadAsync(tasks, Ct);
+        Assert.Equal(["n1", "n2", "n4"], asked);
+        _time.Advance(TimeSpan.FromSeconds(3));
+
+        var usage = await reading;
+        Assert.Equal([("shop_web.1", "n1")], usage.Items.Select(u => (u.Task, u.Node)));
+        var missing = usage.Missing!.ToList();
+        Assert.Equal(["n2", "n3", "n4"], missing.Select(m => m.Node));
+        Assert.Matches("n2 .* 3 s", missing[0].Reason);
+        Wording.Check(missing[0].Reason, "silent");
+        Assert.Contains("n3", missing[1].Reason, StringComparison.Ordinal);
+        Wording.Check(missing[1].Reason, "unreachable");
+        Assert.Equal(new NodeQueryFailure("n4", "Node n4 has no worker connected."), missing[2]);
+    }
+
+    [Fact]
+    public async Task A_node_without_any_of_the_tasks_is_not_missed()
+    {
+        await using var rig = await ChangeRig.OpenAsync();
+        await rig.Store.UpdateAsync(tx => tx.Put(_samples.Node("n1") with { State = NodeState.Down }), Ct);
+        var streams = new WorkerStreamOpener((_, _, _) => throw new WorkerConnectionException("away"), IdGenerator.Seeded(5));
+
+        Assert.Null((await new TaskUsageCollector(rig.Store, streams, _time).ReadAsync([], Ct)).Missing);
+    }
+
+    private static MemoryStream UsageOf(ServiceTask task) =>
+        new(Encoding.UTF8.GetBytes(JsonSerializer.Serialize(new TaskResourceUsage(task.Id.ToString(), "", 0.5, 1 << 20, 0, 2), ApiJsonContext.Default.TaskResourceUsage)));
+}

@@ -1,0 +1,51 @@
+using System.Net;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
+using Gantry.Tests.Manager.Transport;
+
+namespace Gantry.Tests.Manager.Features.Telemetry;
+
+public sealed class UsageRouteTests
+{
+    [Fact]
+    public async Task Usage_over_time_is_there_for_the_cluster_a_node_and_a_service()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.DeployedAsync();
+        var (node, task) = (rig.Store.Current.Nodes.Single(), rig.Store.Current.Tasks.Single());
+        rig.Usages.Put(new NodeReport(node.Id, node.Facts, new NodeResourceUsage(0.5, 2 << 20), null) { Tasks = [new TaskCgroupUsage(task.Id, 0.25, 1 << 20)] });
+        rig.Usages.History.Record(rig.Store.Current, rig.Usages, TimeProvider.System.GetUtcNow());
+
+        var cluster = await rig.GetAsync("/v1/usage", ApiJsonContext.Default.ResourceUsageHistory);
+        var day = await rig.GetAsync("/v1/nodes/n1/usage?last=24h", ApiJsonContext.Default.ResourceUsageHistory);
+        var web = await rig.GetAsync("/v1/services/shop_web/usage?last=90m", ApiJsonContext.Default.ResourceUsageHistory);
+
+        var service = Assert.Single((await rig.GetAsync("/v1/usage/services", ApiJsonContext.Default.ListResponseServiceResourceUsage)).Items);
+        Assert.Equal(("shop_web", 1, 0.25), (service.Service, service.Tasks, Math.Round(service.Latest?.CpuCores ?? 0, 2)));
+        Assert.Equal([.. Enumerable.Repeat<double?>(null, 11), service.Latest?.CpuCores], service.CpuLastHour);
+        Assert.Equal(2, (await rig.GetAsync("/v1/nodes/n1", ApiJsonContext.Default.NodeItem)).CpuLastHour[^1] ?? 0, tolerance: 0.002);
+
+        Assert.Equal((10, 2), (cluster.StepSeconds, Math.Round(Assert.Single(cluster.Points).CpuCores, 2)));
+        Assert.Equal((300, 2), (day.StepSeconds, Math.Round(Assert.Single(day.Points).CpuCores, 2)));
+        Assert.Equal((60, 0.25), (web.StepSeconds, Math.Round(Assert.Single(web.Points).CpuCores, 2)));
+    }
+
+    [Theory]
+    [InlineData("59s")]
+    [InlineData("25h")]
+    [InlineData("1")]
+    [InlineData("")]
+    [InlineData("-1h")]
+    [InlineData("999999999w999999999w")]
+    public async Task A_time_that_is_not_kept_is_refused_by_name(string last)
+    {
+        await using var rig = await ApiRig.StartAsync();
+
+        using var answer = await rig.SendAsync(HttpMethod.Get, $"/v1/usage?last={last}");
+
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        Assert.Equal($"'last' must be a duration from 1m to 24h, such as 90m, but it is '{last}'.", problem.Detail);
+    }
+}

@@ -1,0 +1,110 @@
+using System.Diagnostics;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Memory;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Users;
+using Gantry.Tests.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gantry.Tests.Manager.Features.Users;
+
+public sealed class CredentialOperationsTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_token_still_works_while_nothing_can_be_saved()
+    {
+        var shared = new MemoryBackend();
+        await using var store = await OpenAsync(shared);
+        var (credentials, text) = await WithTokenAsync(store);
+
+        // Another process has written to the store: every change fails from now on.
+        await using var rival = await OpenAsync(shared);
+        await rival.UpdateAsync(tx => tx.Put(Of("rival")), Ct);
+        await Assert.ThrowsAsync<StoreUnavailableException>(async () => await store.UpdateAsync(tx => tx.Put(Of("mine")), Ct));
+        await credentials.RecordUseAsync(text.Id, Ct);
+
+        Assert.Equal(("ann", AccessLevel.Read), (credentials.Authenticate(text)?.Name, credentials.Authenticate(text)?.Access));
+
+        static UserGroup Of(string name) => new(name, [new RoleGrant(Role.Viewer)], DateTimeOffset.UnixEpoch);
+    }
+
+    /// <summary>S07. By rank, so that a pause of the machine counts no more than any other slow answer.</summary>
+    [Fact]
+    public async Task The_time_to_refuse_a_token_does_not_tell_how_much_of_it_was_right()
+    {
+        await using var store = await OpenAsync(new MemoryBackend());
+        var (credentials, text) = await WithTokenAsync(store);
+        var random = new Random(7);
+        var guesses = Enumerable.Range(0, 20_000).Select(_ => random.Next(text.Secret.Length)).ToArray();
+        var wrong = Enumerable.Range(0, text.Secret.Length).Select(right => text with { Secret = text.Secret[..right] + new string('x', text.Secret.Length - right) }).ToArray();
+
+        var times = new long[guesses.Length];
+        for (var i = 0; i < guesses.Length; i++)
+        {
+            var start = Stopwatch.GetTimestamp();
+            Assert.Null(credentials.Authenticate(wrong[guesses[i]]));
+            times[i] = Stopwatch.GetTimestamp() - start;
+        }
+
+        var ranks = new double[times.Length];
+        foreach (var (rank, i) in Enumerable.Range(0, times.Length).OrderBy(i => times[i]).Index())
+            ranks[i] = rank;
+        Assert.InRange(Correlation([.. guesses.Select(g => (double)g)], ranks), -0.05, 0.05);
+    }
+
+    /// <summary>S06.</summary>
+    [Fact]
+    public async Task A_token_ends_with_its_lifetime()
+    {
+        var time = new ManualTime();
+        await using var store = await OpenAsync(new MemoryBackend());
+        var (credentials, text) = await WithTokenAsync(store, time);
+
+        time.Advance(TimeSpan.FromDays(89));
+        Assert.Equal("ann", credentials.Authenticate(text)?.Name);
+        time.Advance(TimeSpan.FromDays(1));
+        Assert.Null(credentials.Authenticate(text));
+        Assert.Null(credentials.Now(text.Id));
+    }
+
+    /// <summary>S10. Hashing takes nearly all of the time, so that leaving it out would be seen at once.</summary>
+    [Fact]
+    public void A_login_takes_as_long_for_a_name_that_nobody_has()
+    {
+        var known = PasswordHasher.Of("a-long-password");
+        var ratios = Enumerable.Range(0, 5).Select(_ => Take(null) / Take(known)).Order().ToList();
+        Assert.InRange(ratios[2], 0.5, 2);
+
+        static double Take(string? hash)
+        {
+            var start = Stopwatch.GetTimestamp();
+            Assert.False(PasswordHasher.Matches("another-password", hash));
+            return Stopwatch.GetElapsedTime(start).TotalMilliseconds;
+        }
+    }
+
+    private static double Correlation(double[] a, double[] b)
+    {
+        var (meanA, meanB) = (a.Average(), b.Average());
+        var together = a.Zip(b, (x, y) => (x - meanA) * (y - meanB)).Sum();
+        return together / Math.Sqrt(a.Sum(x => (x - meanA) * (x - meanA)) * b.Sum(y => (y - meanB) * (y - meanB)));
+    }
+
+    private static async Task<(CredentialOperations Credentials, EncodedCredential Text)> WithTokenAsync(StateStore store, TimeProvider? time = null)
+    {
+        var credentials = new CredentialOperations(store, new DataKeyCipher(new byte[32]), IdGenerator.Seeded(2), time ?? TimeProvider.System);
+        await new UserOperations(store, time ?? TimeProvider.System).StoreAsync("ann", new PutUserRequest([new RoleGrant(Role.Viewer)]), default, new Actor("local"), dryRun: false, Ct);
+        var made = await credentials.CreateAsync("ann", new CreateCredentialRequest(CredentialKind.Token, "laptop"), new Actor("local"), dryRun: false, Ct);
+        return (credentials, Assert.IsType<ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded>(made).Item.Item2);
+    }
+
+    private static Task<StateStore> OpenAsync(MemoryBackend shared) =>
+        StateStore.OpenAsync(shared, IdGenerator.Seeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+}

@@ -1,0 +1,70 @@
+using System.Globalization;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Memory;
+using Gantry.Model.Events;
+using Gantry.Tests.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gantry.Tests.Manager.Features.Users;
+
+public sealed class DeniedRequestRecorderTests
+{
+    private static readonly Actor Eve = new("eve", "192.0.2.7");
+
+    private readonly ManualTime _time = new();
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_flood_of_attempts_leaves_few_events_that_count_them()
+    {
+        await using var store = await StateStore.OpenAsync(new MemoryBackend(), _time, NullLogger<StateStore>.Instance, Ct);
+        var refused = new DeniedRequestRecorder(store, _time);
+
+        for (var hour = 0; hour < 48; hour++)
+        {
+            for (var attempt = 0; attempt < 100; attempt++)
+                await TryAsync(refused, Eve, $"/v1/stacks/{hour}-{attempt}");
+            await AdvanceAsync(TimeSpan.FromHours(1));
+        }
+
+        // What follows the last event is counted in the next one.
+        await AdvanceAsync(TimeSpan.FromDays(1));
+        var events = await EventsAsync(store);
+        Assert.InRange(events.Count, 2, 20);
+        Assert.All(events, e => Assert.Equal((EventType.RequestRefused, "eve", "192.0.2.7"), (e.Type, e.Actor, e.Address)));
+        Assert.Contains("DELETE /v1/stacks/0-0", events[0].Message, StringComparison.Ordinal);
+        Assert.Equal((48 * 100) - 1, events.Skip(1).Sum(e => int.Parse(e.Message.Split("refused ")[1].Split(' ')[0], CultureInfo.InvariantCulture)));
+    }
+
+    [Fact]
+    public async Task Others_and_other_routes_are_recorded_at_once()
+    {
+        await using var store = await StateStore.OpenAsync(new MemoryBackend(), _time, NullLogger<StateStore>.Instance, Ct);
+        var refused = new DeniedRequestRecorder(store, _time);
+
+        await TryAsync(refused, Eve, "/v1/stacks/shop");
+        await TryAsync(refused, Eve, "/v1/stacks/shop");
+        await TryAsync(refused, new Actor("mallory"), "/v1/stacks/shop");
+        await refused.RecordAsync(Eve, "GET /v1/users", "GET", "/v1/users");
+
+        Assert.Equal(["eve", "mallory", "eve"], (await EventsAsync(store)).Select(e => e.Actor));
+    }
+
+    private static Task TryAsync(DeniedRequestRecorder refused, Actor actor, string path) => refused.RecordAsync(actor, "DELETE /v1/stacks/{name}", "DELETE", path);
+
+    /// <summary>Lets time pass. When a pause has ended, the next one begins after its event is written.</summary>
+    private async Task AdvanceAsync(TimeSpan by)
+    {
+        _time.Advance(by);
+        while (_time.Waiting == 0)
+        {
+            Ct.ThrowIfCancellationRequested();
+            await Task.Yield();
+        }
+    }
+
+    private static async Task<List<ClusterEvent>> EventsAsync(StateStore store) =>
+        [.. (await store.ReadEventsAsync(new EventQuery(ClusterRevision.None, int.MaxValue), Ct)).Select(e => e.Event)];
+}

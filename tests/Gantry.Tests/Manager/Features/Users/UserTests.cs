@@ -1,0 +1,405 @@
+using System.Globalization;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Model.Api;
+using Gantry.Model.Stacks;
+using Gantry.Model.Users;
+using Gantry.Tests.Manager.Transport;
+
+namespace Gantry.Tests.Manager.Features.Users;
+
+/// <summary>Who may do what, asked of the real API with real tokens and cookies.</summary>
+public sealed class UserTests
+{
+    private const string Password = "correct horse battery";
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Whoever_has_a_role_in_one_stack_sees_and_changes_nothing_of_another()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.DeployedAsync();
+        (await rig.DeployAsync("shop-backup", "services: {vault: {image: vault:1, volumes: ['d:/d'], x-gantry: {ingress: {host: vault.test, port: 80}}}}\nvolumes: {d: }")).Dispose();
+        await rig.WhenInServiceAsync("shop-backup", 1);
+        await rig.WhenThroughAsync();
+        var dora = await TokenAsync(rig, "dora", "deployer:shop");
+        var theirs = rig.Store.Current.ServicesOf("shop-backup").Single();
+
+        foreach (var list in new[] { "stacks", "services", "tasks", "deployments", "volumes", "networks", "images", "ingress-routes", "events", "usage/services", "tasks?all=true", "events?limit=1000" })
+        {
+            var text = await TextAsync(rig, $"/v1/{list}", dora, HttpStatusCode.OK);
+            Assert.DoesNotContain("backup", text, StringComparison.Ordinal);
+            Assert.DoesNotContain("vault", text, StringComparison.Ordinal);
+        }
+
+        foreach (var path in new[] { "stacks/shop-backup", "services/vault", "services/shop-backup_vault", $"services/{theirs.Id}", $"services/{theirs.Id}/logs", "services/vault/usage", "tasks/vault.1", "volumes/shop-backup_d", "stacks/shop-backup/revisions" })
+            await TextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.NotFound);
+        await TextAsync(rig, "/v1/nodes", dora, HttpStatusCode.Forbidden);
+        await TextAsync(rig, "/v1/nodes/n1/usage", dora, HttpStatusCode.Forbidden);
+        await TextAsync(rig, "/v1/usage", dora, HttpStatusCode.Forbidden);
+        await TextAsync(rig, "/v1/services/web/usage", dora, HttpStatusCode.OK);
+
+        using var own = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":2}""", ("Authorization", dora));
+        Assert.Equal(HttpStatusCode.Accepted, own.StatusCode);
+        using var other = await rig.SendAsync(HttpMethod.Post, $"/v1/services/{theirs.Id}/scale", """{"replicas":2}""", ("Authorization", dora));
+        Assert.Equal(HttpStatusCode.NotFound, other.StatusCode);
+        using var privileged = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", JsonSerializer.Serialize(ApiRig.Compose("services: {web: {image: web:1, privileged: true}}"), ApiJsonContext.Default.DeployRequest), ("Authorization", dora));
+        Assert.Equal(HttpStatusCode.Forbidden, privileged.StatusCode);
+        using var foreign = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", JsonSerializer.Serialize(ApiRig.Compose("services: {web: {image: web:1, volumes: ['d:/d']}}\nvolumes: {d: {external: true, name: shop-backup_d}}"), ApiJsonContext.Default.DeployRequest), ("Authorization", dora));
+        Assert.Equal(HttpStatusCode.Forbidden, foreign.StatusCode);
+    }
+
+    [Fact]
+    public async Task Roles_say_who_has_them_and_which_routes_they_permit()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/oncall", """{"roles":["operator"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"roles":["deployer:shop"],"groups":["oncall"]}""")).EnsureSuccessStatusCode().Dispose();
+
+        var roles = (await rig.GetAsync("/v1/roles", ApiJsonContext.Default.ListResponseUserRoleItem)).Items.ToDictionary(r => r.Name);
+
+        Assert.Equal([Role.Viewer, Role.Deployer, Role.Operator, Role.Admin], roles.Keys);
+        Assert.Equal(new UserRoleHolder("dora", "shop", null), Assert.Single(roles[Role.Deployer].Holders));
+        Assert.Equal(new UserRoleHolder("dora", null, "oncall"), Assert.Single(roles[Role.Operator].Holders));
+        Assert.Empty(roles[Role.Viewer].Holders);
+        Assert.Equal(
+            ApiRoute.Of(rig).Where(r => r.Rule.Access is AccessLevel.Read or AccessLevel.Write).Select(r => $"{r}").Order(StringComparer.Ordinal),
+            roles[Role.Deployer].Actions.Select(a => a.Route).Order(StringComparer.Ordinal));
+        Assert.Equal(Role.Deployer, roles[Role.Admin].Actions.Single(a => a.Route == "PUT /v1/stacks/{name}").Since);
+        Assert.DoesNotContain(roles[Role.Viewer].Actions, a => a.Route == "PUT /v1/stacks/{name}");
+        Assert.Equal(Role.Operator, (await rig.GetAsync("/v1/roles/operator", ApiJsonContext.Default.UserRoleItem)).Name);
+        using var unknown = await rig.SendAsync(HttpMethod.Get, "/v1/roles/king");
+        Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_name_means_what_its_caller_may_see_and_nothing_says_that_there_is_more()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.DeployedAsync();
+        (await rig.DeployAsync("blog", "services: {web: {image: web:1}, vault: {image: web:1}}")).Dispose();
+        await rig.WhenInServiceAsync("blog", 2);
+        await rig.WhenThroughAsync();
+        var dora = await TokenAsync(rig, "dora", "deployer:shop");
+
+        foreach (var path in new[] { "services/web", "services/web/runs", "tasks/web.1", "tasks?service=web", "tasks?stack=shop&service=web", "usage/tasks?service=web", "services/web/usage", "deployments/shop" })
+            Assert.DoesNotContain("blog", await TextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.OK), StringComparison.Ordinal);
+        using var own = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":2}""", ("Authorization", dora));
+        Assert.Equal(HttpStatusCode.Accepted, own.StatusCode);
+
+        // What there is and what there is not are told apart by nothing but the name.
+        var theirs = rig.Store.Current.ServicesOf("blog").First().Id.ToString();
+        var nobodys = new string('a', theirs.Length);
+        foreach (var (path, known, unknown) in new[]
+        {
+            ("stacks/{0}", "blog", "nosuch"),
+            ("services/{0}", "vault", "nosuch"),
+            ("services/{0}", theirs, nobodys),
+            ("tasks/{0}.1", "vault", "nosuch"),
+            ("tasks?service={0}", "vault", "nosuch"),
+            ("tasks?stack=shop&service={0}", "vault", "nosuch"),
+            ("usage/tasks?stack=shop&service={0}", "vault", "nosuch"),
+            ("deployments/{0}", "blog", "nosuch"),
+            ("networks/{0}", "blog_default", "nosuch"),
+        })
+        {
+            var found = await TextAsync(rig, $"/v1/{string.Format(CultureInfo.InvariantCulture, path, known)}", dora, HttpStatusCode.NotFound);
+            var missing = await TextAsync(rig, $"/v1/{string.Format(CultureInfo.InvariantCulture, path, unknown)}", dora, HttpStatusCode.NotFound);
+            Assert.Equal(missing, found.Replace(known, unknown, StringComparison.Ordinal));
+        }
+    }
+
+    /// <summary>S26.</summary>
+    [Fact]
+    public async Task Whoever_may_change_one_stack_takes_nothing_from_others()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        rig.Worker = _ => new MemoryStream();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"x"}""")).EnsureSuccessStatusCode().Dispose();
+        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { ForeignVolumes = ["pgdata", "shop_theirs"], MadeVolumes = [new("shop_old"), new("shop_db_data") { Stack = "shop" }, new("shop_backup_data") { Stack = "shop_backup" }] }), Ct);
+        var dora = await TokenAsync(rig, "dora", "deployer:shop");
+
+        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/theirs", """{"value":"eA=="}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.DeployAsync("blog", "services: {web: {image: web:1, configs: [c]}}\nconfigs: {c: {content: theirs}}")).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenInServiceAsync("blog", 1);
+
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['d:/d']", "volumes: {d: {name: pgdata}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("networks: [n]", "networks: {n: {external: true, name: other_default}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("secrets: [theirs]", "secrets: {theirs: {external: true}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("x-gantry: {ingress: {host: a.test, port: 80, basic_auth: theirs}}", ""));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("networks: [n]", "networks: {n: {name: blog_default}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("configs: [c]", "configs: {c: {name: blog_c, content: mine}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['theirs:/d']", "volumes: {theirs: {}}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['backup_data:/d']", "volumes: {backup_data: {}}"));
+        Assert.Equal(HttpStatusCode.Accepted, await DeployAsync("volumes: ['old:/o', 'db_data:/d']", "volumes: {old: {}, db_data: {}}"));
+
+        Assert.Equal(("ann", "dora"), (rig.Store.Current.FindRegistry("r.example")?.Username, rig.Store.Current.FindRegistry("new.example")?.Username));
+
+        async Task<HttpStatusCode> DeployAsync(string used, string declared)
+        {
+            var request = ApiRig.Compose($"services: {{web: {{image: web:1, {used}}}}}\n{declared}");
+            List<RegistryLogin> logins = [new("r.example", "dora", "y"), new("new.example", "dora", "y")];
+            var body = JsonSerializer.Serialize(request with { Bundle = request.Bundle with { RegistryLogins = logins } }, ApiJsonContext.Default.DeployRequest);
+            using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body, ("Authorization", dora));
+            return answer.StatusCode;
+        }
+    }
+
+    [Fact]
+    public async Task A_token_can_do_less_than_its_user_and_never_more()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.DeployedAsync();
+        await TokenAsync(rig, "olga", "operator");
+
+        var reading = await TokenOfAsync(rig, "olga", new RoleGrant(Role.Viewer));
+        Assert.Equal(Role.Viewer, (await MeAsync(rig, reading)).Role);
+        var inShop = await TokenOfAsync(rig, "olga", new RoleGrant(Role.Admin, "shop"));
+        var me = await MeAsync(rig, inShop);
+        Assert.Null(me.Role);
+        Assert.Equal(Role.Operator, me.Stacks["shop"]);
+    }
+
+    [Fact]
+    public async Task The_tokens_of_another_user_can_be_neither_seen_nor_revoked_nor_created()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var (ana, olga) = (await TokenAsync(rig, "ana", "admin"), ("Authorization", await TokenAsync(rig, "olga", "operator")));
+        var theirs = rig.Store.Current.Credentials.Single(c => c.User == "ana").Id;
+
+        var listed = await TextAsync(rig, "/v1/credentials", olga.Item2, HttpStatusCode.OK);
+        using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{theirs}", null, olga);
+        using var created = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"token","name":"mine","user":"ana"}""", olga);
+
+        var own = Assert.Single(JsonSerializer.Deserialize(listed, ApiJsonContext.Default.ListResponseUserCredentialItem)!.Items);
+        Assert.Equal(("olga", true), (own.User, own.LastUsedAt is not null));
+        Assert.Equal((HttpStatusCode.NotFound, HttpStatusCode.Forbidden), (revoked.StatusCode, created.StatusCode));
+        Assert.Equal(Role.Admin, (await MeAsync(rig, ana)).Role);
+    }
+
+    [Fact]
+    public async Task A_token_is_worth_nothing_once_it_has_expired()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var olga = await TokenAsync(rig, "olga", "operator");
+        using var before = await rig.SendAsync(HttpMethod.Get, "/v1/nodes", null, ("Authorization", olga));
+        Assert.Equal(HttpStatusCode.OK, before.StatusCode);
+
+        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Credentials.Single(c => c.User == "olga") with { ExpiresAt = TimeProvider.System.GetUtcNow() }), Ct);
+
+        using var after = await rig.SendAsync(HttpMethod.Get, "/v1/nodes", null, ("Authorization", olga));
+        Assert.Equal(HttpStatusCode.Unauthorized, after.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_user_may_do_what_their_group_may()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/ops", """{"roles":["operator"]}""")).EnsureSuccessStatusCode().Dispose();
+        var olga = await TokenAsync(rig, "olga", "viewer");
+        Assert.Equal(Role.Viewer, (await MeAsync(rig, olga)).Role);
+
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/olga", """{"roles":["viewer"],"groups":["ops"]}""")).EnsureSuccessStatusCode().Dispose();
+
+        Assert.Equal(Role.Operator, (await MeAsync(rig, olga)).Role);
+    }
+
+    [Fact]
+    public async Task A_token_that_can_do_less_cannot_create_one_that_can_do_more()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await TokenAsync(rig, "olga", "operator");
+        var limited = ("Authorization", await TokenOfAsync(rig, "olga", new RoleGrant(Role.Viewer)));
+        const string Wish = """{"kind":"token","name":"more"}""";
+
+        using var more = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Wish, limited);
+        Assert.Equal(HttpStatusCode.Forbidden, more.StatusCode);
+        var others = rig.Store.Current.Credentials.First(c => c.Roles.Count == 0).Id;
+        using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{others}", null, limited);
+        Assert.Equal(HttpStatusCode.Forbidden, revoked.StatusCode);
+
+        using var full = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Wish, ("Authorization", await TokenOfAsync(rig, "olga")));
+        Assert.Equal(HttpStatusCode.OK, full.StatusCode);
+        var own = rig.Store.Current.Credentials.Single(c => c.Roles.Count > 0).Id;
+        using var ended = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{own}", null, limited);
+        Assert.Equal(HttpStatusCode.OK, ended.StatusCode);
+    }
+
+    [Fact]
+    public async Task An_access_key_signs_each_request_once_and_for_its_body()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.DeployedAsync();
+        await TokenAsync(rig, "ci", "deployer");
+        using var made = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"accessKey","name":"ci","user":"ci"}""");
+        Assert.True(EncodedCredential.TryParse((await ApiRig.ReadAsync(made, ApiJsonContext.Default.NewCredential)).Text, out var key));
+        const string Path = "/v1/services/web/scale?dryRun=true";
+        const string Body = """{"replicas":2}""";
+
+        var signature = $"{RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow())}";
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(Path, Body, signature));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, signature));
+
+        string Fresh(DateTimeOffset at) => $"{RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), at)}";
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, """{"replicas":9}""", Fresh(TimeProvider.System.GetUtcNow())));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("/v1/services/web/restart", Body, Fresh(TimeProvider.System.GetUtcNow())));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(-6))));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"Bearer {key}"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("/v1/services/web/scale?dryRun=false", Body, Fresh(TimeProvider.System.GetUtcNow())));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{RequestSignature.Sign(key, "PUT", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow())}"));
+
+        // Whoever has seen a request cannot make another one of it.
+        var seen = RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow());
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{seen with { Nonce = new string('0', 24) }}"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{seen with { Time = seen.Time + 1 }}"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, """{"replicas":9}""", $"{seen with { Body = RequestSignature.HashOf("""{"replicas":9}"""u8) }}"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(6))));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(Path, Body, $"{seen}"));
+
+        async Task<HttpStatusCode> StatusAsync(string path, string body, string authorization)
+        {
+            using var answer = await rig.SendAsync(HttpMethod.Post, path, body, ("Authorization", authorization));
+            return answer.StatusCode;
+        }
+    }
+
+    [Fact]
+    public async Task An_open_stream_ends_when_its_token_is_revoked()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var vera = await TokenAsync(rig, "vera", "viewer");
+        using var stream = await rig.SendAsync(HttpMethod.Get, "/v1/stacks?watch=true", null, ("Authorization", vera));
+        var body = await stream.Content.ReadAsStreamAsync(Ct);
+        Assert.True(await body.ReadAsync(new byte[1], Ct) > 0);
+
+        using var removed = await rig.SendAsync(HttpMethod.Delete, "/v1/users/vera");
+
+        Assert.Equal(HttpStatusCode.OK, removed.StatusCode);
+        await Assert.ThrowsAnyAsync<IOException>(() => body.CopyToAsync(Stream.Null, Ct));
+    }
+
+    [Fact]
+    public async Task Guessing_a_password_is_answered_with_429_after_ten_attempts()
+    {
+        await using var rig = await ApiRig.StartAsync();
+
+        for (var i = 0; i < 10; i++)
+        {
+            using var wrong = await LogInAsync(rig, new LoginRequest("ana", "wrong"));
+            Assert.Equal(HttpStatusCode.Unauthorized, wrong.StatusCode);
+        }
+
+        using var refused = await LogInAsync(rig, new LoginRequest("ana", "wrong"));
+        Assert.Equal(HttpStatusCode.TooManyRequests, refused.StatusCode);
+        Assert.True(refused.Headers.RetryAfter?.Delta > TimeSpan.Zero);
+    }
+
+    /// <summary>S13 and S49.</summary>
+    [Fact]
+    public async Task The_first_user_needs_the_servers_code_and_a_browser_gets_a_cookie_that_other_pages_cannot_use()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        using var asked = await rig.SendAsync(HttpMethod.Post, "/v1/first-user-code");
+        var code = (await ApiRig.ReadAsync(asked, ApiJsonContext.Default.WebUiAccessResponse)).Code;
+        using var guessed = await LogInAsync(rig, new LoginRequest("ana", Password, "0000", Browser: true));
+        Assert.Equal(HttpStatusCode.Unauthorized, guessed.StatusCode);
+
+        using var first = await LogInAsync(rig, new LoginRequest("ana", Password, code, Browser: true));
+
+        Assert.Equal(HttpStatusCode.OK, first.StatusCode);
+        var cookie = Assert.Single(first.Headers.GetValues("Set-Cookie"));
+        Assert.Matches("^__Host-gantry=gantry-session-.*; path=/; secure; samesite=strict; httponly$", cookie);
+        Assert.DoesNotContain("gantry-session", await first.Content.ReadAsStringAsync(Ct), StringComparison.Ordinal);
+        using var again = await LogInAsync(rig, new LoginRequest("eve", Password, code, Browser: true));
+        Assert.Equal(HttpStatusCode.Conflict, again.StatusCode);
+
+        var before = ("Cookie", cookie.Split(';')[0]);
+        using var second = await rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(new LoginRequest("ana", Password, Browser: true), ApiJsonContext.Default.LoginRequest), before, ("Origin", "http://localhost"));
+        using var replaced = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, before);
+        Assert.Equal(HttpStatusCode.Unauthorized, replaced.StatusCode);
+
+        var session = ("Cookie", second.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
+        using var foreign = await rig.SendAsync(HttpMethod.Post, "/v1/logout", null, session, ("Origin", "https://evil.test"));
+        Assert.Equal(HttpStatusCode.Forbidden, foreign.StatusCode);
+        using var own = await rig.SendAsync(HttpMethod.Post, "/v1/logout", null, session, ("Origin", "http://localhost"));
+        Assert.Equal(HttpStatusCode.NoContent, own.StatusCode);
+        using var over = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, session);
+        Assert.Equal(HttpStatusCode.Unauthorized, over.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_password_is_changed_by_whoever_knows_the_old_one_and_ends_the_sessions()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        using var stored = await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", JsonSerializer.Serialize(new PutUserRequest([new RoleGrant(Role.Viewer)], Password: Password), ApiJsonContext.Default.PutUserRequest));
+        Assert.Equal(HttpStatusCode.OK, stored.StatusCode);
+        using var login = await LogInAsync(rig, new LoginRequest("vera", Password, Browser: true));
+        var session = ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, await ChangeAsync("a guessed password", "new horse battery"));
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, await ChangeAsync(Password, "short"));
+        Assert.Equal(HttpStatusCode.OK, await ChangeAsync(Password, "new horse battery"));
+
+        using var over = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, session);
+        using var old = await LogInAsync(rig, new LoginRequest("vera", Password));
+        using var current = await LogInAsync(rig, new LoginRequest("vera", "new horse battery"));
+        Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.Unauthorized, HttpStatusCode.OK), (over.StatusCode, old.StatusCode, current.StatusCode));
+
+        async Task<HttpStatusCode> ChangeAsync(string from, string to)
+        {
+            using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/me/password", JsonSerializer.Serialize(new ChangePasswordRequest(from, to), ApiJsonContext.Default.ChangePasswordRequest), session, ("Origin", "http://localhost"));
+            return answer.StatusCode;
+        }
+    }
+
+    [Theory]
+    [InlineData("/v1/users/vera", """{"roles":["deployer"]}""", HttpStatusCode.Unauthorized)]
+    [InlineData("/v1/users/vera", """{"groups":[]}""", HttpStatusCode.Unauthorized)]
+    [InlineData("/v1/groups/team", """{"roles":["operator"]}""", HttpStatusCode.Unauthorized)]
+    [InlineData("/v1/users/vera", """{"roles":["viewer"],"allowAdd":["cap_add=NET_ADMIN"]}""", HttpStatusCode.OK)]
+    [InlineData("/v1/groups/team", """{"roles":["deployer:shop"]}""", HttpStatusCode.OK)]
+    public async Task A_session_ends_with_a_change_of_its_users_roles_and_with_no_other(string path, string change, HttpStatusCode expected)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        using var group = await rig.SendAsync(HttpMethod.Put, "/v1/groups/team", """{"roles":["deployer:shop"]}""");
+        using var user = await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", $$"""{"roles":["viewer"],"groups":["team"],"password":"{{Password}}"}""");
+        using var login = await LogInAsync(rig, new LoginRequest("vera", Password, Browser: true));
+
+        using var changed = await rig.SendAsync(HttpMethod.Put, path, change);
+
+        using var me = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]));
+        Assert.Equal((HttpStatusCode.OK, expected), (changed.StatusCode, me.StatusCode));
+    }
+
+    private static async Task<string> TextAsync(ApiRig rig, string path, string authorization, HttpStatusCode expected)
+    {
+        using var answer = await rig.SendAsync(HttpMethod.Get, path, null, ("Authorization", authorization));
+        var text = await answer.Content.ReadAsStringAsync(Ct);
+        Assert.True(answer.StatusCode == expected, $"{path} answered {(int)answer.StatusCode}: {text}");
+        return text;
+    }
+
+    private static async Task<CallerItem> MeAsync(ApiRig rig, string authorization) =>
+        JsonSerializer.Deserialize(await TextAsync(rig, "/v1/me", authorization, HttpStatusCode.OK), ApiJsonContext.Default.CallerItem)!;
+
+    private static Task<HttpResponseMessage> LogInAsync(ApiRig rig, LoginRequest request) =>
+        rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(request, ApiJsonContext.Default.LoginRequest));
+
+    /// <returns>The header with which requests come from a new user with this role.</returns>
+    internal static async Task<string> TokenAsync(ApiRig rig, string user, string role)
+    {
+        using var made = await rig.SendAsync(HttpMethod.Put, $"/v1/users/{user}", $$"""{"roles":["{{role}}"]}""");
+        Assert.Equal(HttpStatusCode.OK, made.StatusCode);
+        return await TokenOfAsync(rig, user);
+    }
+
+    private static async Task<string> TokenOfAsync(ApiRig rig, string user, params RoleGrant[] roles)
+    {
+        var request = new CreateCredentialRequest(CredentialKind.Token, "test", user, roles);
+        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest));
+        return $"Bearer {(await ApiRig.ReadAsync(answer, ApiJsonContext.Default.NewCredential)).Text}";
+    }
+}

@@ -1,0 +1,92 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Users;
+using Gantry.Model.Wire;
+using Gantry.Tests.Manager.Transport;
+
+namespace Gantry.Tests.Manager.Features.Users;
+
+/// <summary>S32: what code hosts send when there is a new image.</summary>
+public sealed class WebhookTests
+{
+    private const string Old = "sha256:1111111111111111111111111111111111111111111111111111111111111111";
+    private const string New = "sha256:2222222222222222222222222222222222222222222222222222222222222222";
+    private const string Delivery = """{"action":"published","package":{"name":"web"}}""";
+
+    private string _newest = Old;
+
+    [Fact]
+    public async Task A_signed_delivery_deploys_the_image_that_the_tag_stands_for_now()
+    {
+        await using var rig = await StartAsync();
+        var key = await KeyAsync(rig, "deployer:shop");
+
+        _newest = New;
+        using var first = await DeliverAsync(rig, key, Delivery);
+        using var repeated = await DeliverAsync(rig, key, Delivery);
+
+        Assert.Equal(HttpStatusCode.Accepted, first.StatusCode);
+        Assert.Equal(await DeploymentOf(first), await DeploymentOf(repeated));
+        await rig.WhenAsync(state => state.ServicesOf("shop").Single().FileSpec.Container.ImageDigest == New);
+        Assert.Equal("ci", rig.Store.Current.FindStack("shop")?.UpdatedBy);
+
+        // Another delivery without a newer image changes nothing.
+        using var next = await DeliverAsync(rig, key, "{}");
+        Assert.Equal(["shop already runs the newest images."], (await ApiRig.ReadAsync(next, ApiJsonContext.Default.StackChangeResponse)).Warnings);
+    }
+
+    [Fact]
+    public async Task A_delivery_needs_the_right_signature_of_a_key_that_may_deploy()
+    {
+        await using var rig = await StartAsync();
+        var key = await KeyAsync(rig, "deployer:shop");
+        var signed = SignatureOf(key, Delivery);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(key, Delivery, signature: null));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(key, Delivery + " ", signed));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(key with { Id = new CredentialId(RandomId.Parse("aaaaaaaaaaaaaaaa")) }, Delivery, signed));
+        Assert.StartsWith("HTTP/1.1 413 ", await rig.SendRawAsync($"POST /v1/stacks/shop/redeploy?key={key.Id} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\nConnection: close\r\n\r\n"), StringComparison.Ordinal);
+        var viewer = await KeyAsync(rig, "viewer:shop");
+        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(viewer, Delivery, SignatureOf(viewer, Delivery)));
+
+        // Signed like this, a request can do nothing else.
+        using var other = await rig.SendAsync(HttpMethod.Post, $"/v1/stacks/shop/stop?key={key.Id}", Delivery, ("X-Caller", "nobody"), ("X-Hub-Signature-256", signed));
+        Assert.Equal(HttpStatusCode.Unauthorized, other.StatusCode);
+
+        async Task<HttpStatusCode> StatusAsync(EncodedCredential by, string body, string? signature)
+        {
+            using var answer = await DeliverAsync(rig, by, body, signature ?? "");
+            return answer.StatusCode;
+        }
+    }
+
+    private static string SignatureOf(EncodedCredential key, string body) =>
+        $"sha256={Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{key}"), Encoding.UTF8.GetBytes(body)))}";
+
+    private static Task<HttpResponseMessage> DeliverAsync(ApiRig rig, EncodedCredential key, string body, string? signature = null) =>
+        rig.SendAsync(HttpMethod.Post, $"/v1/stacks/shop/redeploy?key={key.Id}", body, ("X-Caller", "nobody"), ("X-Hub-Signature-256", signature ?? SignatureOf(key, body)));
+
+    private static async Task<DeploymentId?> DeploymentOf(HttpResponseMessage answer) => (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).DeploymentId;
+
+    private static async Task<EncodedCredential> KeyAsync(ApiRig rig, string role)
+    {
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ci", $$"""{"roles":["{{role}}"]}""")).EnsureSuccessStatusCode().Dispose();
+        using var made = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"accessKey","name":"webhook","user":"ci"}""");
+        Assert.True(EncodedCredential.TryParse((await ApiRig.ReadAsync(made, ApiJsonContext.Default.NewCredential)).Text, out var key));
+        return key;
+    }
+
+    /// <summary>With stack shop, whose registry has one image at first.</summary>
+    private async Task<ApiRig> StartAsync()
+    {
+        var rig = await ApiRig.StartAsync();
+        rig.Worker = request => new MemoryStream(request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(new ResolvedImage(_newest, Problem: null)) : []);
+        (await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", JsonSerializer.Serialize(ApiRig.Compose("services: {web: {image: 'r.example/web:1'}}") with { ResolveImage = ImageTagResolutionMode.Always }, ApiJsonContext.Default.DeployRequest))).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenInServiceAsync("shop", 1);
+        return rig;
+    }
+}

@@ -1,0 +1,43 @@
+using Gantry.Model.Api;
+using Gantry.Model.Volumes;
+using Gantry.Tests.Manager.Transport;
+
+namespace Gantry.Tests.Manager.Features.Volumes;
+
+/// <summary>What a removed stack left on its nodes is listed, for whoever looks for the data.</summary>
+public sealed class KeptVolumeTests
+{
+    private const string Web = "services: {web: {image: web:1, volumes: [data:/data]}}\nvolumes: {data: {}}";
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_volume_whose_stack_is_gone_is_listed_as_kept_until_a_stack_names_it_again()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("shop_data")] }), Ct);
+
+        var kept = Assert.Single((await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items);
+        Assert.Equal(("shop_data", null, true), (kept.Name, kept.Stack, kept.Kept));
+        Assert.Equal(["n1"], kept.Nodes);
+        Assert.True((await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Kept);
+
+        (await rig.DeployAsync("shop", Web)).Dispose();
+        await rig.WhenInServiceAsync("shop", 1);
+
+        var used = Assert.Single((await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items);
+        Assert.Equal(("shop", false), (used.Stack, used.Kept));
+    }
+    [Fact]
+    public async Task A_volume_that_another_stack_shares_stays_that_of_its_own()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.DeployAsync("shop", Web)).Dispose();
+        await rig.WhenInServiceAsync("shop", 1);
+
+        (await rig.DeployAsync("other", "services: {web: {image: web:1, volumes: [data:/data]}}\nvolumes: {data: {external: true, name: shop_data}}")).Dispose();
+        await rig.WhenInServiceAsync("other", 1);
+
+        Assert.Equal(("shop", false), (rig.Store.Current.FindVolume("shop_data")!.Stack, rig.Store.Current.FindVolume("shop_data")!.Spec.External));
+    }
+}

@@ -1,0 +1,67 @@
+using Gantry.Manager.Orchestration.Allocate;
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+using Gantry.Model.Settings;
+using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
+
+namespace Gantry.Tests.Manager.Orchestration.Allocate;
+
+public sealed class ServiceVirtualAddressAllocatorTests
+{
+    private readonly SampleObjects _samples = new();
+    private readonly Transaction _tx = SampleObjects.Draft();
+
+    public ServiceVirtualAddressAllocatorTests()
+    {
+        _tx.Put(new ClusterSettings(new SampleObjects().Ids.NextCluster(), SampleObjects.Time));
+        _tx.Put(SampleObjects.Network("shop_default"));
+    }
+
+    [Fact]
+    public void Each_service_gets_one_and_keeps_it()
+    {
+        var (web, db) = (Add("web"), Add("db"));
+
+        ServiceVirtualAddressAllocator.Assign(_tx, [web.Id, db.Id]);
+        var first = (AddressOf(web), AddressOf(db));
+        ServiceVirtualAddressAllocator.Assign(_tx, [web.Id, db.Id]);
+
+        Assert.NotEqual(first.Item1, first.Item2);
+        Assert.StartsWith("10.255.", first.Item1, StringComparison.Ordinal);
+        Assert.Equal(first, (AddressOf(web), AddressOf(db)));
+    }
+
+    [Fact]
+    public void One_that_resolves_to_its_replicas_gives_it_back()
+    {
+        var web = Add("web");
+        ServiceVirtualAddressAllocator.Assign(_tx, [web.Id]);
+        var given = _tx.State.Find(web.Id)!;
+
+        _tx.Put(given with { FileSpec = given.FileSpec with { EndpointMode = EndpointMode.Dnsrr } });
+        ServiceVirtualAddressAllocator.Assign(_tx, [web.Id]);
+
+        Assert.Null(AddressOf(web));
+    }
+
+    [Fact]
+    public void A_pool_without_room_for_them_has_none()
+    {
+        _tx.Put(_tx.State.Settings with { AddressPool = "10.0.0.0/17" });
+        var web = Add("web");
+
+        ServiceVirtualAddressAllocator.Assign(_tx, [web.Id]);
+
+        Assert.Null(AddressOf(web));
+    }
+
+    private string? AddressOf(Service service) => _tx.State.Find(service.Id)?.VirtualAddresses.GetValueOrDefault("shop_default");
+
+    private Service Add(string name)
+    {
+        var made = _samples.Service(name);
+        var service = made with { FileSpec = made.FileSpec with { Container = made.FileSpec.Container with { Networks = [new NetworkAttachment("shop_default", [])] } } };
+        _tx.Put(service);
+        return service;
+    }
+}

@@ -1,0 +1,184 @@
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Memory;
+using Gantry.Model.Ids;
+using Gantry.Model.Stacks;
+using Gantry.Tests.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gantry.Tests.Manager.Orchestration.Planning;
+
+/// <summary>A server whose deciding has an error that never lets it settle still answers, and says what it was at.</summary>
+public sealed class ReconcileLoopTests : IAsyncDisposable
+{
+    private readonly ManualTime _time = new();
+    private readonly CancellationTokenSource _ending = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+    private int _rounds;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _ending.CancelAsync();
+        _ending.Dispose();
+    }
+
+    [Theory]
+    [InlineData(true, "the last round changed 1 objects (stack 'shop')")]
+    [InlineData(false, "the last round changed nothing and requested another round immediately")]
+    public async Task What_never_settles_is_put_off_until_something_else_happens(bool writes, string what)
+    {
+        await using var store = await OpenAsync();
+        var duty = Run(store, (tx, _, now) =>
+        {
+            _rounds++;
+            if (writes)
+                tx.Put(Shop(_rounds));
+            var schedule = new ReconcileSchedule();
+            if (!writes)
+                schedule.Schedule("shop", now);
+            return schedule;
+        });
+
+        var first = await EventAsync(store, 1);
+        var rounds = _rounds;
+        await store.UpdateAsync(tx => tx.Put(Shop(1_000_000)), Ct);
+        await EventAsync(store, 2);
+
+        Assert.Contains(what, first, StringComparison.Ordinal);
+        Assert.InRange(rounds, 2_000, 2_010);
+        Assert.InRange(_rounds, rounds + 2_000, rounds + 2_010);
+
+        // Without anything else it looks again by itself, as it always does.
+        while (_rounds < rounds + 4_000)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await Task.Yield();
+        }
+
+        await _ending.CancelAsync();
+        await duty;
+    }
+
+    [Fact]
+    public async Task What_others_change_all_the_time_is_followed_without_a_complaint()
+    {
+        await using var store = await OpenAsync();
+        var duty = Run(store, (tx, _, _) =>
+        {
+            if (tx.State.FindStack("shop") is { Revision: var told } stack && stack.AppliedRevision < told)
+                tx.Put(stack with { AppliedRevision = told });
+            return new ReconcileSchedule();
+        });
+
+        for (var revision = 1; revision <= 3_000; revision++)
+        {
+            await store.UpdateAsync(tx => tx.Put((tx.State.FindStack("shop") ?? Shop(0)) with { Revision = revision }), Ct);
+            if (revision % 100 == 0)
+                await UntilAsync(store, s => s.FindStack("shop")?.AppliedRevision == revision);
+        }
+
+        await _ending.CancelAsync();
+        await duty;
+        Assert.Empty(await store.ReadEventsAsync(new(default, 10), Ct));
+    }
+
+    [Fact]
+    public async Task Everything_is_looked_at_again_in_time_though_the_clock_was_set_back_by_a_day()
+    {
+        await using var store = await OpenAsync();
+        var fullLooks = 0;
+        var duty = Run(store, (_, look, _) =>
+        {
+            fullLooks += look.IsEverything ? 1 : 0;
+            return new ReconcileSchedule();
+        });
+        await RestAsync();
+
+        _time.SetClock(TimeSpan.FromDays(-1));
+        for (var second = 0; second < 60; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await RestAsync();
+        }
+
+        await _ending.CancelAsync();
+        await duty;
+        Assert.InRange(fullLooks, 2, 3);
+    }
+
+    [Fact]
+    public async Task What_is_looked_at_again_is_what_the_committed_attempt_has_scheduled()
+    {
+        await using var store = await OpenAsync();
+        var looks = new List<DateTimeOffset>();
+        var duty = Run(store, (tx, look, now) =>
+        {
+            looks.Add(now);
+            var schedule = new ReconcileSchedule();
+            if (!look.IsEverything)
+                return schedule;
+
+            // The first attempt loses against another writer.
+            tx.Put(Shop(looks.Count));
+            schedule.Schedule("shop", now + TimeSpan.FromSeconds(looks.Count == 1 ? 5 : 10));
+            if (looks.Count == 1)
+            {
+                var other = store.Begin();
+                other.Put(Shop(100));
+                store.CommitAsync(other, Ct).AsTask().Wait(Ct);
+            }
+
+            return schedule;
+        });
+        await RestAsync();
+        var rounds = looks.Count;
+
+        for (var second = 0; second < 12; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await RestAsync();
+        }
+
+        await _ending.CancelAsync();
+        await duty;
+        Assert.Equal([looks[0] + TimeSpan.FromSeconds(10)], looks.Skip(rounds));
+    }
+
+    // It decides in a thread of its own; when there is nothing more to decide it waits for a time.
+    private async Task RestAsync()
+    {
+        for (var since = TimeProvider.System.GetTimestamp(); _time.Waiting == 0; await Task.Yield())
+            Assert.True(TimeProvider.System.GetElapsedTime(since) < TimeSpan.FromSeconds(30), "It never rests.");
+    }
+
+    private static Stack Shop(int revision) => new("shop", revision, 0, DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch, "ann");
+
+    private static Task<StateStore> OpenAsync() =>
+        StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+
+    private Task Run(StateStore store, Func<Transaction, ReconcileScope, DateTimeOffset, ReconcileSchedule> decide) =>
+        Task.Run(() => new ReconcileLoop(store, decide, _time, NullLogger<ReconcileLoop>.Instance).RunAsync(_ending.Token), Ct);
+
+    private static async Task UntilAsync(StateStore store, Func<Snapshot, bool> isSo)
+    {
+        for (var state = store.Current; !isSo(state); state = store.Current)
+            await store.ChangedAsync(state.Revision, Ct);
+    }
+
+    /// <returns>What the event of this number says; waits for it.</returns>
+    private static async Task<string> EventAsync(StateStore store, int number)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        patience.CancelAfter(TimeSpan.FromSeconds(30));
+        while (true)
+        {
+            var seen = store.Current.Revision;
+            var events = await store.ReadEventsAsync(new(default, 10), patience.Token);
+            if (events.Count >= number)
+                return events[number - 1].Event.Message;
+            await store.ChangedAsync(seen, patience.Token);
+        }
+    }
+}

@@ -1,0 +1,236 @@
+using System.Net.Http.Headers;
+using System.Net.Sockets;
+using System.Net.WebSockets;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Dispatch;
+using Gantry.Manager.Features.Events;
+using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.Hosting;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Memory;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gantry.Tests.Manager.Transport;
+
+/// <summary>The control API on a real socket, with the real reconcile duty, a store in memory and workers that obey.</summary>
+internal sealed class ApiRig : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _ending = new();
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-api-");
+    private readonly List<Task> _loops = [];
+    private TaskStatusInbox? _inbox;
+
+    private ApiRig(MemoryBackend backend, StateStore store) => (Backend, Store) = (backend, store);
+
+    public MemoryBackend Backend { get; }
+
+    public NodeResourceUsageCache Usages { get; } = new();
+
+    public StateStore Store { get; }
+
+    public WebApplication App { get; private set; } = null!;
+
+    public HttpClient Http { get; private set; } = null!;
+
+    /// <summary>Whom a request without the header <c>X-Caller: nobody</c> comes from.</summary>
+    public AccessLevel Rights { get; set; } = AccessLevel.Admin;
+
+    /// <summary>Which node the caller is; null: none.</summary>
+    public NodeId? Node { get; set; }
+
+    /// <summary>What a worker answers on a stream; the default knows none.</summary>
+    public Func<WorkerStreamRequest, Stream> Worker { get; set; } = request => throw new WorkerConnectionException($"No worker for {request.Kind}.");
+
+    public static IReadOnlyList<string> Managers => ["https://192.0.2.1:4000"];
+
+    private string SocketPath => Path.Combine(_folder.FullName, "api.sock");
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public static async Task<ApiRig> StartAsync()
+    {
+        var (ids, backend) = (IdGenerator.Seeded(1), new MemoryBackend());
+        var rig = new ApiRig(backend, await StateStore.OpenAsync(backend, ids, TimeProvider.System, NullLogger<StateStore>.Instance, Ct));
+        await rig.AddNodeAsync(ids);
+        rig._loops.Add(new ReconcileLoop(rig.Store, (tx, look, now) => ReconcileRound.Advance(tx, look, now, ids), TimeProvider.System, NullLogger<ReconcileLoop>.Instance).RunAsync(rig._ending.Token));
+        rig._loops.Add(rig.ObeyAsync());
+        await rig.ListenAsync(ids);
+        return rig;
+    }
+
+    public static DeployRequest Compose(string text) =>
+        new(new Bundle([new BundleFile("compose.yaml", text)], [], new Dictionary<string, string>(), []) { ProjectDirectory = "/srv/shop" });
+
+    public Task<HttpResponseMessage> DeployAsync(string stack, string compose, string query = "", params (string Name, string Value)[] headers) =>
+        SendAsync(HttpMethod.Put, $"/v1/stacks/{stack}{query}", JsonSerializer.Serialize(Compose(compose), ApiJsonContext.Default.DeployRequest), headers);
+
+    public async Task<string> ETagAsync(string path)
+    {
+        using var read = await SendAsync(HttpMethod.Get, path);
+        return read.Headers.ETag!.Tag;
+    }
+
+    public async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, string? body = null, params (string Name, string Value)[] headers)
+    {
+        using var request = new HttpRequestMessage(method, path);
+        if (body is not null)
+            request.Content = new StringContent(body, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));
+        foreach (var (name, value) in headers)
+            request.Headers.TryAddWithoutValidation(name, value);
+        return await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
+    }
+
+    /// <summary>Sends a request as it is written, which no client would.</summary>
+    /// <returns>All answers, until the server closes the connection.</returns>
+    public async Task<string> SendRawAsync(string text)
+    {
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath), Ct);
+        await using var stream = new NetworkStream(socket);
+        await stream.WriteAsync(Encoding.Latin1.GetBytes(text), Ct);
+        using var reader = new StreamReader(stream);
+        return await reader.ReadToEndAsync(Ct);
+    }
+
+    public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type)
+    {
+        using var answer = await SendAsync(HttpMethod.Get, path);
+        return await ReadAsync(answer, type);
+    }
+
+    public static async Task<T> ReadAsync<T>(HttpResponseMessage answer, JsonTypeInfo<T> type, bool mayFail = false)
+    {
+        var text = await answer.Content.ReadAsStringAsync(Ct);
+        Assert.True(mayFail || answer.IsSuccessStatusCode || typeof(T) == typeof(ApiProblem), $"{(int)answer.StatusCode}: {text}");
+        return JsonSerializer.Deserialize(text, type)!;
+    }
+
+    /// <summary>Waits until the store looks so.</summary>
+    public async Task WhenAsync(Func<Snapshot, bool> isSo, int seconds = 30)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        patience.CancelAfter(TimeSpan.FromSeconds(seconds));
+        for (var state = Store.Current; !isSo(state); state = Store.Current)
+            await Store.ChangedAsync(state.Revision, patience.Token);
+    }
+
+    public Task WhenInServiceAsync(string stack, int tasks) =>
+        WhenAsync(state => state.ServicesOf(stack).SelectMany(s => state.TasksOf(s.Id)).Count(t => t.IsInService) == tasks);
+
+    /// <summary>Stack shop with its one service web, at rest.</summary>
+    public async Task DeployedAsync()
+    {
+        (await DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
+        await WhenInServiceAsync("shop", 1);
+        await WhenThroughAsync();
+    }
+
+    /// <summary>Every deployment has succeeded.</summary>
+    public Task WhenThroughAsync() => WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
+
+    public async Task<WebSocket> ConnectAsync(string path, string? authorization = null)
+    {
+        var socket = new ClientWebSocket();
+        socket.Options.AddSubProtocol("gantry.exec.v1");
+        if (authorization is not null)
+            socket.Options.SetRequestHeader("Authorization", authorization);
+        await socket.ConnectAsync(new Uri($"ws://localhost{path}"), new HttpMessageInvoker(Handler()), Ct);
+        return socket;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Http.Dispose();
+        await App.DisposeAsync();
+        await _ending.CancelAsync();
+        foreach (var loop in _loops)
+            await loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _ending.Dispose();
+        if (_inbox is not null)
+            await _inbox.StopAsync(CancellationToken.None);
+        _inbox?.Dispose();
+        await Store.DisposeAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    private async Task ListenAsync(IdGenerator ids)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenUnixSocket(SocketPath, listen => listen.Protocols = HttpProtocols.Http1));
+        var streams = new WorkerStreamOpener((_, request, _) => Task.FromResult(Worker(request)), ids);
+        var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.In(_folder.FullName), TimeProvider.System.GetUtcNow());
+        var inbox = new TaskStatusInbox(Store, TimeProvider.System, NullLogger<TaskStatusInbox>.Instance);
+        await inbox.StartAsync(Ct);
+        _inbox = inbox;
+        var link = new WorkerSessions(
+            Store, inbox, new NodeRecordUpdater(Store, TimeProvider.System), new NodeHeartbeatTracker(TimeProvider.System), Usages, new PendingWorkerStreams(), _ => null, value => value,
+            () => Managers, authority, new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), TimeProvider.System);
+        var seals = EventSealSigner.Open(EncryptionKeyStore.In(_folder.FullName));
+        var node = Store.Current.Nodes.First().Id;
+        var system = new ServerRuntimeStatus("1.2.3", "memory", TimeProvider.System.GetUtcNow(), () => node, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([new ServerSelfCheckResult("engine", null)]));
+        var keys = EncryptionKeyStore.In(_folder.FullName);
+        var api = new ControlApiDependencies(Store, streams, system, authority, link, Usages, () => Managers, TimeProvider.System);
+        builder.Services.AddControlApi(api, ids, keys, new DataKeyCipher([new byte[32]], _ => { }), [new ServerListeningPort(4000, "tcp", null, "the control API")]).AddSingleton(new EventIntegrityVerifier(Store, seals));
+        App = builder.Build();
+        var callers = new RequestAuthenticator(AdminToken.Open(keys), App.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, Store, TimeProvider.System));
+        App.MapControlApi(
+            http => http.Request.Headers["X-Caller"] == "nobody" ? null
+                : http.Request.Headers.Authorization.Count + http.Request.Headers.Cookie.Count > 0 ? callers.OfUser(http)
+                : new Caller("ann", Rights) { Node = Node });
+        await App.StartAsync(Ct);
+        Http = new HttpClient(Handler()) { BaseAddress = new Uri("http://localhost") };
+    }
+
+    private SocketsHttpHandler Handler() => new()
+    {
+        ConnectCallback = async (_, ct) =>
+        {
+            var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath), ct);
+            return new NetworkStream(socket, ownsSocket: true);
+        },
+    };
+
+    private async Task AddNodeAsync(IdGenerator ids) =>
+        await Store.UpdateAsync(
+            tx =>
+            {
+                var facts = ReportedNodeProperties.Unknown with { Os = "linux", Architecture = "amd64", Cpus = 4, MemoryBytes = 4L << 30, EngineVersion = "20.10.24" };
+                tx.Put(new Node(ids.NextNode(), "n1", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", facts, 0, TimeProvider.System.GetUtcNow()) { IsManager = true });
+            },
+            Ct);
+
+    private async Task ObeyAsync()
+    {
+        while (!_ending.IsCancellationRequested)
+        {
+            var seen = Store.Current.Revision;
+            await Store.UpdateAsync(
+                tx =>
+                {
+                    WorkerSimulator.Apply(tx, [.. tx.State.Tasks], TimeProvider.System.GetUtcNow());
+                },
+                _ending.Token);
+            await Store.ChangedAsync(seen, _ending.Token);
+        }
+    }
+}

@@ -1,0 +1,382 @@
+using System.Globalization;
+using System.IO.Compression;
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Users;
+using Gantry.Model.Wire;
+using Gantry.Tests.Architecture;
+using Gantry.Tests.Manager.Features.Users;
+
+namespace Gantry.Tests.Manager.Transport;
+
+/// <summary>What somebody sends who is not let in, or wants more than they may. docs/security.md lists the numbers.</summary>
+public sealed class AttackTests
+{
+    private const string Password = "correct horse battery";
+
+    private const string Upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: gantry.exec.v1\r\n";
+
+    /// <summary>Ends the connection after its answer.</summary>
+    private const string Last = "DELETE /v1/users/ann HTTP/1.1\r\nHost: localhost\r\nX-Caller: nobody\r\nConnection: close\r\n\r\n";
+
+    /// <summary>Changes for which <see cref="DryRunTests.PreparedAsync"/> may leave nothing to do, and one that only asks.</summary>
+    private static readonly string[] NothingToDo =
+    [
+        "DELETE /v1/secrets/{name}",
+        "DELETE /v1/volumes/{volume}",
+        "DELETE /v1/volumes/{volume}/move",
+        "POST /v1/deployments/{deployment}/abort",
+        "POST /v1/deployments/{deployment}/pause",
+        "POST /v1/deployments/{deployment}/promote",
+        "POST /v1/deployments/{deployment}/resume",
+        "POST /v1/first-user-code",
+        "POST /v1/images/prune",
+        "POST /v1/nodes/{node}/declare-lost",
+        "POST /v1/rebalance",
+        "POST /v1/services/{service}/ingress/resume",
+        "POST /v1/unlock",
+        "POST /v1/volumes/{volume}/move",
+        "POST /v1/volumes/{volume}/reset",
+    ];
+
+    /// <summary>What a browser says of the page that asks, and whether it is ours.</summary>
+    private static readonly ((string Name, string Value)[] Headers, bool IsOwn)[] Pages =
+    [
+        ([("Origin", "http://localhost")], true),
+        ([("Sec-Fetch-Site", "same-origin")], true),
+        ([], false),
+        ([("Sec-Fetch-Site", "same-site")], false),
+        ([("Sec-Fetch-Site", "cross-site")], false),
+        ([("Origin", "null"), ("Sec-Fetch-Site", "same-origin")], false),
+        ([("Origin", "https://localhost")], false),
+        ([("Origin", "http://localhost.evil.test")], false),
+        ([("Origin", "http://evil.test"), ("Sec-Fetch-Site", "same-origin")], false),
+    ];
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    /// <summary>S01, S02 and S17 (a terminal is a route, and has no ticket): the whole matrix, as the running server answers to a token of each role. <c>UPDATE=1</c> rewrites the table.</summary>
+    [Fact]
+    public async Task Each_role_may_use_the_routes_of_the_documented_matrix_and_no_others()
+    {
+        await using var rig = await DryRunTests.PreparedAsync();
+        string[] roles = ["viewer", "deployer", "operator", "admin"];
+        List<(string, string)> callers = [("X-Caller", "nobody")];
+        foreach (var role in roles)
+            callers.Add(("Authorization", await UserTests.TokenAsync(rig, $"a-{role}", role)));
+
+        var table = new StringBuilder($"# Routes and roles\n\nWho may use which route of the API. A test asks a running server with a token of each role, and writes this table.\n\n| route | no login | {string.Join(" | ", roles)} |\n|---|---|---|---|---|---|\n");
+        foreach (var route in ApiRoute.Of(rig).OrderBy(r => r.Pattern, StringComparer.Ordinal).ThenBy(r => r.Method.Method, StringComparer.Ordinal))
+        {
+            table.Append(CultureInfo.InvariantCulture, $"| `{route}` |");
+            foreach (var caller in callers)
+            {
+                // The parameter is refused once the caller is admitted: so nothing is changed, and no stream is opened.
+                using var answer = await rig.SendAsync(route.Method, $"{route.Path}?unknown=1", route.Body, caller);
+                Assert.True(answer.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, $"{route} answered {(int)answer.StatusCode}");
+                table.Append(answer.StatusCode == HttpStatusCode.BadRequest ? " yes |" : " |");
+            }
+
+            table.Append('\n');
+        }
+
+        var path = Path.Combine(SourceTreeTests.Root(), "docs", "routes.md");
+        if (Environment.GetEnvironmentVariable("UPDATE") == "1")
+            await File.WriteAllTextAsync(path, $"{table}", Ct);
+        Assert.Equal(await File.ReadAllTextAsync(path, Ct), $"{table}");
+    }
+
+    /// <summary>S03: asks every route for what belongs to a stack in which the caller has no role.</summary>
+    [Fact]
+    public async Task A_role_in_one_stack_opens_nothing_of_another_on_any_route()
+    {
+        await using var rig = await DryRunTests.PreparedAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}""")).EnsureSuccessStatusCode().Dispose();
+        var eve = await TokenAsync(rig, "eve");
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(rig, "/v1/me", eve));
+        var revision = rig.Store.Current.Revision;
+
+        foreach (var route in ApiRoute.Of(rig).Where(r => r.Rule.Access > AccessLevel.Self))
+        {
+            using var answer = await rig.SendAsync(route.Method, route.Path, route.Body, eve);
+
+            var text = await answer.Content.ReadAsStringAsync(Ct);
+            Assert.True(answer.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.NotFound || route.Rule.ForStacks != StackScopedRoleAccess.None, $"{route} answered {(int)answer.StatusCode}: {text}");
+            Assert.False(answer.IsSuccessStatusCode && text.Contains("shop", StringComparison.Ordinal), $"{route} says {text}");
+        }
+
+        // Only that eve tried is on record.
+        Assert.Empty(rig.Store.ChangesAfter(revision).SelectMany(s => s.Changes));
+    }
+
+    /// <summary>S04 and S05: other ways to write a path or a method.</summary>
+    [Theory]
+    [InlineData("GET /v1/stacks/other/../shop", 404)]
+    [InlineData("GET /v1/stacks/other/%2e%2e/shop", 404)]
+    [InlineData("GET /v1/stacks/other%2f..%2fshop", 404)]
+    [InlineData("GET /v1/stacks//shop", 404)]
+    [InlineData("GET /v1/stacks/shop.", 404)]
+    [InlineData("GET /v1/stacks/SHOP", 404)]
+    [InlineData("GET /v1/stacks/shop;x", 404)]
+    [InlineData("HEAD /v1/stacks/shop", 405)]
+    [InlineData("TRACE /v1/stacks/shop", 405)]
+    [InlineData("NOPE /v1/stacks/shop", 405)]
+    [InlineData("POST /v1/stacks/shop", 405)]
+    public async Task A_path_written_otherwise_leads_nowhere_else(string request, int status)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.DeployedAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}""")).EnsureSuccessStatusCode().Dispose();
+        var (name, token) = await TokenAsync(rig, "eve");
+
+        var answer = await rig.SendRawAsync($"{request} HTTP/1.1\r\nHost: localhost\r\n{name}: {token}\r\nX-HTTP-Method-Override: DELETE\r\nConnection: close\r\n\r\n");
+
+        Assert.StartsWith($"HTTP/1.1 {status} ", answer, StringComparison.Ordinal);
+        Assert.Single(rig.Store.Current.Stacks);
+    }
+
+    /// <summary>S03: what is of their own stack comes last, so everything before it has had its turn.</summary>
+    [Theory]
+    [InlineData("events")]
+    [InlineData("stacks")]
+    [InlineData("services")]
+    [InlineData("tasks")]
+    [InlineData("deployments")]
+    public async Task A_stream_tells_a_role_in_one_stack_nothing_of_another(string list)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        using var stream = await rig.SendAsync(HttpMethod.Get, $"/v1/{list}?watch=true", null, ("Authorization", await UserTests.TokenAsync(rig, "dora", "viewer:shop")));
+        using var lines = new StreamReader(await stream.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken));
+
+        (await rig.DeployAsync("vault", "services: {web: {image: web:1}}")).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenInServiceAsync("vault", 1);
+        await rig.DeployedAsync();
+
+        for (var line = ""; !line.Contains("shop", StringComparison.Ordinal);)
+        {
+            line = await lines.ReadLineAsync(TestContext.Current.CancellationToken) ?? throw new EndOfStreamException();
+            Assert.DoesNotContain("vault", line, StringComparison.Ordinal);
+        }
+    }
+
+    /// <summary>S06, S09, S13: what is no token. There are no signed tokens whose algorithm a caller could choose.</summary>
+    [Fact]
+    public async Task Nothing_but_the_token_itself_is_accepted()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", """{"roles":["viewer"]}""")).EnsureSuccessStatusCode().Dispose();
+        var (name, header) = await TokenAsync(rig, "ann");
+        var token = header["Bearer ".Length..];
+        var rest = token["gantry-token".Length..];
+
+        foreach (var wrong in new[] { "", "x", "eyJhbGciOiJub25lIn0.eyJzdWIiOiJhZG1pbiJ9.", $"gantry-session{rest}", $"gantry-key{rest}", $"{token}0", token[..^1], token[..^1] + (token[^1] == '0' ? '1' : '0'), token.ToUpperInvariant() })
+            Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", (name, $"Bearer {wrong}")));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", (name, $"Basic {token}")));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", ("Cookie", $"__Host-gantry={token}")));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, $"/v1/me?access_token={token}", (name, header)));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(rig, "/v1/me", (name, header)));
+
+        // S08: only the hash of a random secret is kept, so a copy of the store tells nothing of it.
+        var kept = Encoding.UTF8.GetString(JsonWithoutDefaults.WriteBytes(rig.Store.Current.Credentials.Single()));
+        Assert.DoesNotContain(token.Split('-')[^1], kept, StringComparison.Ordinal);
+    }
+
+    /// <summary>S14, S15 and S16: browsers send cookies along with what other sites' pages ask for.</summary>
+    [Fact]
+    public async Task A_cookie_changes_something_only_for_our_own_page()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.DeployedAsync();
+        var cookie = await SessionAsync(rig);
+
+        foreach (var (headers, isOwn) in Pages)
+        {
+            using var change = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale?dryRun=true", """{"replicas":2}""", [cookie, .. headers]);
+            Assert.True(change.StatusCode == (isOwn ? HttpStatusCode.OK : HttpStatusCode.Forbidden), $"{string.Join(", ", headers)}: {(int)change.StatusCode}");
+
+            // Refused before it becomes a web socket: "no worker" is what comes after that.
+            var upgrade = string.Concat(headers.Prepend(cookie).Select(h => $"{h.Name}: {h.Value}\r\n"));
+            var answer = await rig.SendRawAsync($"GET /v1/tasks/web.1/exec HTTP/1.1\r\nHost: localhost\r\n{upgrade}{Upgrade}\r\n{Last}");
+            Assert.StartsWith(isOwn ? "HTTP/1.1 503 " : "HTTP/1.1 403 ", answer, StringComparison.Ordinal);
+        }
+
+        // A form of another page can send text, but not JSON.
+        using var form = new HttpRequestMessage(HttpMethod.Post, "/v1/services/web/scale") { Content = new StringContent("""{"replicas":2}""", new MediaTypeHeaderValue("text/plain")) };
+        using var refused = await rig.Http.SendAsync(form, Ct);
+        Assert.Equal(HttpStatusCode.UnsupportedMediaType, refused.StatusCode);
+    }
+
+    /// <summary>S18: each request on a connection is judged alone, whatever became of the one before.</summary>
+    [Fact]
+    public async Task After_a_refused_upgrade_the_connection_is_nobodys()
+    {
+        await using var rig = await ApiRig.StartAsync();
+
+        var answers = await rig.SendRawAsync(
+            $"GET /v1/tasks/web.1/exec HTTP/1.1\r\nHost: localhost\r\n{Upgrade}\r\n{Last}");
+
+        Assert.Equal(["404", "401"], answers.Split("HTTP/1.1 ").Skip(1).Select(a => a[..3]));
+    }
+
+    /// <summary>S19 and S20: a body has one length, and is what it says that it is.</summary>
+    [Theory]
+    [InlineData("Content-Length: 2\r\nContent-Length: 3\r\n\r\n{}", "400")]
+    [InlineData("Content-Length: two\r\n\r\n{}", "400")]
+    [InlineData("Transfer-Encoding: chunked\r\n\r\nz\r\n{}\r\n0\r\n\r\n", "400")]
+    [InlineData("Content-Length: 7\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n", "400")]
+    [InlineData("Content-Length: 2\n\r\n{}", "400")]
+    [InlineData("Transfer-Encoding: nope\r\n\r\n{}", "400")]
+    public async Task A_body_without_a_clear_end_is_refused_and_nothing_after_it_is_read(string body, string status)
+    {
+        await using var rig = await ApiRig.StartAsync();
+
+        var answers = await rig.SendRawAsync($"POST /v1/join-tokens HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n{body}{Last}");
+
+        Assert.Equal([status], answers.Split("HTTP/1.1 ").Skip(1).Select(a => a[..3]));
+    }
+
+    /// <summary>S16: a page whose name was pointed at this server is nobody, whatever address it comes from.</summary>
+    [Fact]
+    public async Task A_request_under_another_name_is_not_trusted()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var session = await SessionAsync(rig);
+
+        using var own = await rig.SendAsync(HttpMethod.Get, "/v1/stacks", null, ("Host", "attacker.test"), ("Origin", "http://attacker.test"), ("Cookie", "theirs=1"));
+        using var across = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop", "{}", ("Origin", "http://attacker.test"), session);
+
+        Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.Forbidden), (own.StatusCode, across.StatusCode));
+    }
+
+    /// <summary>S20: headers without end, and a body that does not come.</summary>
+    [Theory]
+    [InlineData(1000, 0, "431")]
+    [InlineData(0, 1000, "408")]
+    public async Task A_request_that_never_ends_is_cut_off(int headers, int missingBytes, string status)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var more = string.Concat(Enumerable.Range(0, headers).Select(i => $"X-{i}: a\r\n"));
+
+        var answer = await rig.SendRawAsync($"POST /v1/login HTTP/1.1\r\nHost: localhost\r\n{more}Content-Type: application/json\r\nContent-Length: {missingBytes + 1}\r\n\r\n{{");
+
+        Assert.StartsWith($"HTTP/1.1 {status}", answer, StringComparison.Ordinal);
+    }
+
+    /// <summary>S20: a small body cannot become a large one.</summary>
+    [Fact]
+    public async Task A_compressed_body_is_not_unpacked()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        using var packed = new MemoryStream();
+        await using (var zip = new GZipStream(packed, CompressionLevel.Fastest, leaveOpen: true))
+            await zip.WriteAsync("""{"role":"worker","lifeSeconds":600,"uses":2}"""u8.ToArray(), Ct);
+        using var content = new ByteArrayContent(packed.ToArray());
+        content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+        content.Headers.ContentEncoding.Add("gzip");
+
+        using var answer = await rig.Http.PostAsync(new Uri("/v1/join-tokens", UriKind.Relative), content, Ct);
+
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+    }
+
+    /// <summary>S39: asks every route that reads, as somebody who may read everything.</summary>
+    [Fact]
+    public async Task No_route_returns_the_value_of_a_secret()
+    {
+        await using var rig = await DryRunTests.PreparedAsync();
+        const string Value = "canary-4711";
+        var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(Value));
+        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/shop", $$"""{"value":"{{encoded}}"}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", $$"""{"username":"ann","password":"{{Value}}"}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", $$"""{"password":"{{Value}}"}""")).EnsureSuccessStatusCode().Dispose();
+
+        foreach (var route in ApiRoute.Of(rig).Where(r => r.Method == HttpMethod.Get))
+        {
+            using var answer = await rig.SendAsync(route.Method, route.Path);
+            var text = await answer.Content.ReadAsStringAsync(Ct);
+            Assert.False(text.Contains(Value, StringComparison.Ordinal) || text.Contains(encoded, StringComparison.Ordinal), $"{route} says {text}");
+        }
+    }
+
+    /// <summary>S50: who changed something is on record, whatever it was.</summary>
+    [Fact]
+    public async Task Every_change_leaves_an_event_with_the_name_of_who_made_it()
+    {
+        await using var rig = await DryRunTests.PreparedAsync();
+        List<string> silent = [];
+
+        // What others need is removed after them.
+        foreach (var route in ApiRoute.Of(rig).Where(r => r.Method != HttpMethod.Get && r.Rule.Access > AccessLevel.Self).OrderBy(r => r.Method == HttpMethod.Delete).ThenBy(r => r.Pattern.Contains("/stacks/", StringComparison.Ordinal)))
+        {
+            var before = rig.Store.Current.Revision;
+            using var answer = await rig.SendAsync(route.Method, route.Path, route.Body);
+            if (!answer.IsSuccessStatusCode || rig.Store.ChangesAfter(before).SelectMany(s => s.Events).All(e => (e.Actor, e.Address) != ("ann", "local")))
+                silent.Add($"{route}");
+        }
+
+        Assert.Empty(silent.Except(NothingToDo));
+    }
+
+    /// <summary>S50: what somebody tried is on record, too.</summary>
+    [Fact]
+    public async Task A_refused_request_leaves_an_event_with_the_name_of_who_sent_it()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"]}""")).EnsureSuccessStatusCode().Dispose();
+        var vera = await TokenAsync(rig, "vera");
+        var before = rig.Store.Current.Revision;
+
+        using var refused = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n1", null, vera);
+
+        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
+        await rig.WhenAsync(_ => rig.Store.ChangesAfter(before).SelectMany(s => s.Events).Any());
+        var told = Assert.Single(rig.Store.ChangesAfter(before).SelectMany(s => s.Events));
+        Assert.Equal((EventType.RequestRefused, "vera", "local"), (told.Type, told.Actor, told.Address));
+        Assert.Contains("DELETE /v1/nodes/n1", told.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>S12: what is open ends with the right to it.</summary>
+    [Theory]
+    [InlineData("PUT", "/v1/users/vera", """{"roles":["viewer:other"]}""")]
+    [InlineData("PUT", "/v1/users/vera", """{"allowRemove":["pid=host"]}""")]
+    [InlineData("DELETE", "/v1/credentials/test", null)]
+    public async Task A_stream_ends_when_its_user_may_no_longer_read_it(string method, string path, string? body)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"],"allowAdd":["pid=host"]}""")).EnsureSuccessStatusCode().Dispose();
+        using var stream = await rig.SendAsync(HttpMethod.Get, "/v1/events?watch=true", null, await TokenAsync(rig, "vera"));
+        var events = await stream.Content.ReadAsStreamAsync(Ct);
+        Assert.True(await events.ReadAsync(new byte[1], Ct) > 0);
+
+        (await rig.SendAsync(new HttpMethod(method), path, body)).EnsureSuccessStatusCode().Dispose();
+
+        await Assert.ThrowsAnyAsync<IOException>(() => events.CopyToAsync(Stream.Null, Ct)).WaitAsync(TimeSpan.FromSeconds(30), Ct);
+    }
+
+    private static async Task<HttpStatusCode> StatusAsync(ApiRig rig, string path, params (string, string)[] headers)
+    {
+        using var answer = await rig.SendAsync(HttpMethod.Get, path, null, headers);
+        return answer.StatusCode;
+    }
+
+    /// <returns>The header with which requests come from this user.</returns>
+    private static async Task<(string, string)> TokenAsync(ApiRig rig, string user)
+    {
+        var request = new CreateCredentialRequest(CredentialKind.Token, "test", user);
+        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest));
+        return ("Authorization", $"Bearer {(await ApiRig.ReadAsync(answer, ApiJsonContext.Default.NewCredential)).Text}");
+    }
+
+    private static async Task<(string Name, string Value)> SessionAsync(ApiRig rig)
+    {
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", $$"""{"roles":["deployer"],"password":"{{Password}}"}""")).EnsureSuccessStatusCode().Dispose();
+        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(new LoginRequest("ann", Password, Browser: true), ApiJsonContext.Default.LoginRequest));
+        return ("Cookie", answer.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
+    }
+}

@@ -1,0 +1,111 @@
+using System.Text.Json;
+using Gantry.Model.Api;
+using Gantry.Model.Networks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Tests.Manager.Transport;
+
+/// <summary>What exists is not what the file asks for, as long as a worker says so.</summary>
+public sealed class DriftTests
+{
+    private const string Web = """
+        services: {web: {image: web:1, networks: [back], volumes: [data:/data]}}
+        networks: {back: {internal: true, driver_opts: {com.docker.network.driver.mtu: "1400"}}}
+        volumes: {data: {driver_opts: {type: tmpfs, o: "password=secret-1"}}}
+        """;
+
+    private static readonly VolumeSpec PlainVolume = new("shop_data");
+    private static readonly NetworkSpec PlainNetwork = new("shop_back") { Subnet = "10.128.0.0/25" };
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Every_plan_and_every_deploy_warns_of_it_and_none_fails_for_it()
+    {
+        await using var rig = await MadeAsync(PlainNetwork, PlainVolume);
+
+        var changed = await StrictAsync(rig);
+        await rig.WhenThroughAsync();
+        var again = await StrictAsync(rig);
+        var planned = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, "?dryRun=true"), ApiJsonContext.Default.StackChangeResponse);
+
+        Assert.Null(again.DeploymentId);
+        Assert.All([changed, again, planned], answer =>
+        {
+            Assert.Equal(2, answer.Warnings.Count);
+            Assert.Matches(@"shop_back .* n1 \(internal: false → true; options: \+com.docker.network.driver.mtu\).*'gantry stack rm shop'", answer.Warnings[0]);
+            Wording.Check(answer.Warnings[0], "network");
+            Assert.Matches(@"shop_data .* n1 \(options: \+o \+type\).*'gantry stack rm --volumes shop'", answer.Warnings[1]);
+            Wording.Check(answer.Warnings[1], "volume");
+            var (network, volume) = (Assert.Single(answer.Plan.Networks), Assert.Single(answer.Plan.Volumes));
+            Assert.Equal(PlannedChangeType.None, volume.Kind);
+            Assert.Contains("n1 (options: +o +type)", volume.Note, StringComparison.Ordinal);
+            Wording.Check(volume.Note, "volume note");
+            Assert.Contains("n1 (internal:", network.Note, StringComparison.Ordinal);
+            Wording.Check(network.Note, "network note");
+        });
+    }
+
+    [Fact]
+    public async Task Reads_show_it_until_it_is_made_anew()
+    {
+        await using var rig = await MadeAsync(PlainNetwork, PlainVolume);
+        (await rig.DeployAsync("shop", Web)).Dispose();
+        await rig.WhenThroughAsync();
+
+        var network = await rig.GetAsync("/v1/networks/shop_back", ApiJsonContext.Default.NetworkItem);
+        var volume = Assert.Single((await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items);
+
+        Assert.Equal("internal: false → true; options: +com.docker.network.driver.mtu", network.Drift["n1"]);
+        Assert.Equal("options: +o +type", volume.Drift["n1"]);
+
+        await SayAsync(rig, rig.Store.Current.FindNetwork("shop_back")!.Spec with { Subnet = "10.128.0.0/25" }, rig.Store.Current.FindVolume("shop_data")!.Spec);
+
+        Assert.Empty((await rig.GetAsync("/v1/networks/shop_back", ApiJsonContext.Default.NetworkItem)).Drift);
+        Assert.Empty((await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Drift);
+        Assert.Empty((await StrictAsync(rig)).Warnings);
+    }
+
+    [Fact]
+    public async Task A_range_of_the_file_that_came_too_late_is_told()
+    {
+        await using var rig = await MadeAsync(PlainNetwork, PlainVolume);
+
+        var answer = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back], tmpfs: /data}}\nnetworks: {back: {ipam: {config: [{subnet: 10.20.0.0/24}]}}}"),
+            ApiJsonContext.Default.StackChangeResponse);
+
+        Assert.Contains("(subnet: 10.128.0.0/25 → 10.20.0.0/24)", Assert.Single(answer.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_volume_of_somebody_else_is_theirs_to_remove()
+    {
+        await using var rig = await MadeAsync(PlainNetwork, PlainVolume with { Labels = new Dictionary<string, string> { ["theirs"] = "1" } }, "shop_data");
+
+        var answer = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.StackChangeResponse);
+
+        Assert.Contains("on n1 (options: +o +type)", answer.Warnings[1], StringComparison.Ordinal);
+        Assert.Contains("'docker volume rm shop_data' on n1", answer.Warnings[1], StringComparison.Ordinal);
+    }
+
+    private static async Task<ApiRig> MadeAsync(NetworkSpec network, VolumeSpec volume, params string[] foreign)
+    {
+        var rig = await ApiRig.StartAsync();
+        (await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back], volumes: [data:/data]}}\nnetworks: {back: {}}\nvolumes: {data: {}}")).Dispose();
+        await rig.WhenInServiceAsync("shop", 1);
+        await rig.WhenThroughAsync();
+        await SayAsync(rig, network, volume, foreign);
+        return rig;
+    }
+
+    /// <summary>As a heartbeat does it.</summary>
+    private static async Task SayAsync(ApiRig rig, NetworkSpec network, VolumeSpec volume, params string[] foreign) => await rig.Store.UpdateAsync(
+        tx => tx.Put(tx.State.FindNode("n1")! with { MadeNetworks = [network], MadeVolumes = [volume], ForeignVolumes = foreign }), Ct);
+
+    private static async Task<StackChangeResponse> StrictAsync(ApiRig rig)
+    {
+        var body = JsonSerializer.Serialize(ApiRig.Compose(Web) with { Strict = true }, ApiJsonContext.Default.DeployRequest);
+        return await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body), ApiJsonContext.Default.StackChangeResponse);
+    }
+}

@@ -1,0 +1,226 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+using Gantry.Tests.Testing;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Tests.Manager.Transport;
+
+/// <summary>Every route that changes something, asked only to say what it would do.</summary>
+public sealed partial class DryRunTests
+{
+    private const string Token = "aaaaaaaaaaaaaaaa";
+
+    /// <summary>What each is asked. A new route stands here too, or the test says that it is missing.</summary>
+    internal static readonly IReadOnlyDictionary<string, string> Bodies = new Dictionary<string, string>
+    {
+        ["PUT /v1/stacks/{name}"] = JsonSerializer.Serialize(ApiRig.Compose("services: {web: {image: web:2}}"), ApiJsonContext.Default.DeployRequest),
+        ["DELETE /v1/stacks/{name}"] = "",
+        ["POST /v1/stacks/{name}/stop"] = "",
+        ["POST /v1/stacks/{name}/start"] = "",
+        ["POST /v1/stacks/{name}/redeploy"] = "",
+        ["POST /v1/stacks/{name}/rollback"] = "",
+        ["POST /v1/deployments/{deployment}/abort"] = "",
+        ["POST /v1/deployments/{deployment}/pause"] = "",
+        ["POST /v1/deployments/{deployment}/promote"] = "",
+        ["POST /v1/deployments/{deployment}/resume"] = "",
+        ["POST /v1/services/{service}/rollback"] = "",
+        ["POST /v1/services/{service}/scale"] = """{"replicas":3}""",
+        ["POST /v1/services/{service}/update"] = """{"image":"web:2"}""",
+        ["POST /v1/services/{service}/restart"] = "",
+        ["DELETE /v1/services/{service}"] = "",
+        ["POST /v1/services/{service}/runs"] = "",
+        ["POST /v1/services/{service}/runs/cancel"] = "{}",
+        ["POST /v1/services/{service}/run-once"] = """{"command":["true"]}""",
+        ["POST /v1/services/{service}/suspend"] = "",
+        ["POST /v1/services/{service}/resume"] = "",
+        ["POST /v1/nodes/{node}/update"] = """{"availability":"drain","labelAdd":{"zone":"eu"}}""",
+        ["POST /v1/nodes/{node}/declare-lost"] = "",
+        ["DELETE /v1/nodes/{node}"] = "",
+        ["POST /v1/cluster/update"] = """{"strategy":"epvm"}""",
+        ["POST /v1/ca/rotate"] = "{}",
+        ["POST /v1/rebalance"] = """{"moves":3}""",
+        ["PUT /v1/registries/{host}"] = """{"username":"ann","password":"new"}""",
+        ["DELETE /v1/registries/{host}"] = "",
+        ["PUT /v1/certificates/{name}"] = JsonSerializer.Serialize(TestCertificate.For("a.test"), ApiJsonContext.Default.PutCertificateRequest),
+        ["DELETE /v1/certificates/{name}"] = "",
+        ["POST /v1/services/{service}/ingress/pause"] = "",
+        ["POST /v1/services/{service}/ingress/resume"] = "",
+        ["PUT /v1/secrets/{name}"] = """{"value":"bmV3"}""",
+        ["DELETE /v1/secrets/{name}"] = "",
+        ["PUT /v1/configs/{name}"] = """{"value":"bmV3"}""",
+        ["DELETE /v1/configs/{name}"] = "",
+        ["POST /v1/secrets/{name}/rollback"] = """{"version":1}""",
+        ["POST /v1/secrets/{name}/prune"] = """{"all":true}""",
+        ["POST /v1/configs/{name}/rollback"] = "{}",
+        ["POST /v1/configs/{name}/prune"] = "{}",
+        ["POST /v1/images/prune"] = "",
+        ["POST /v1/data-key/rotate"] = "",
+        ["POST /v1/unlock"] = """{"passphrase":"word"}""",
+        ["POST /v1/join-tokens"] = """{"role":"worker","lifeSeconds":600,"uses":2}""",
+        ["DELETE /v1/join-tokens/{joinToken}"] = "",
+        ["DELETE /v1/volumes/{volume}"] = "",
+        ["POST /v1/volumes/{volume}/move"] = """{"to":"n1"}""",
+        ["DELETE /v1/volumes/{volume}/move"] = "",
+        ["POST /v1/volumes/{volume}/use"] = """{"node":"n1"}""",
+        ["POST /v1/volumes/{volume}/reset"] = "{}",
+        ["PUT /v1/users/{user}"] = """{"roles":["operator"]}""",
+        ["DELETE /v1/users/{user}"] = "",
+        ["PUT /v1/groups/{group}"] = """{"roles":["viewer"]}""",
+        ["DELETE /v1/groups/{group}"] = "",
+        ["POST /v1/first-user-code"] = "",
+        ["POST /v1/me/password"] = """{"current":"old password","new":"new password"}""",
+        ["POST /v1/credentials"] = """{"kind":"token","name":"ci","user":"ann"}""",
+        ["DELETE /v1/credentials/{credential}"] = "",
+    };
+
+    [Fact]
+    public async Task No_change_that_is_only_asked_for_as_a_dry_run_moves_the_store()
+    {
+        await using var rig = await PreparedAsync();
+
+        foreach (var (method, pattern) in Changes(rig))
+        {
+            Assert.True(Bodies.TryGetValue($"{method} {pattern}", out var body), $"{method} {pattern} has no body here");
+            if (pattern.EndsWith("/start", StringComparison.Ordinal))
+                await StopAsync(rig);
+            var revision = rig.Store.Current.Revision;
+
+            using var answer = await rig.SendAsync(method, $"{Filled(pattern)}?dryRun=true", body.Length > 0 ? body : null);
+
+            var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+            Assert.True(answer.StatusCode == (NeedsHistory(pattern) || NeedsTrouble(method, pattern) ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.OK), $"{method} {pattern} answered {(int)answer.StatusCode}: {text}");
+            Assert.True(revision == rig.Store.Current.Revision, $"{method} {pattern} moved the store from {revision} to {rig.Store.Current.Revision}");
+            if (text.Contains("\"plan\"", StringComparison.Ordinal))
+                Assert.False(JsonSerializer.Deserialize(text, ApiJsonContext.Default.StackChangeResponse)!.Plan.IsEmpty, $"{method} {pattern} says that nothing would change");
+        }
+    }
+
+    [Fact]
+    public async Task Every_route_that_changes_something_says_that_it_takes_a_dry_run()
+    {
+        await using var rig = await ApiRig.StartAsync();
+
+        Assert.Equal(Bodies.Keys.Order(StringComparer.Ordinal), Changes(rig).Select(c => $"{c.Method} {c.Pattern}").Order(StringComparer.Ordinal));
+        Assert.All(
+            Endpoints(rig).Where(e => e.Methods.Any(IsChange)),
+            e => Assert.Contains("dryRun", e.Rule.Query.Select(q => q.Name)));
+    }
+
+    [Fact]
+    public async Task A_dry_run_of_a_nodes_update_shows_the_node_as_it_would_be()
+    {
+        await using var rig = await ApiRig.StartAsync();
+
+        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update?dryRun=true", Bodies["POST /v1/nodes/{node}/update"]);
+
+        var shown = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.NodeItem);
+        Assert.Equal((NodeAvailability.Drain, "eu"), (shown.Availability, shown.Labels["zone"]));
+        Assert.Equal(NodeAvailability.Active, rig.Store.Current.FindNode("n1")!.Availability);
+    }
+
+    [Fact]
+    public async Task A_dry_run_of_a_login_is_not_tried()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var tries = 0;
+        rig.Worker = _ =>
+        {
+            tries++;
+            return new MemoryStream();
+        };
+
+        using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example?dryRun=true", """{"username":"ann","password":"new"}""");
+        using var wrong = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r$example?dryRun=true", """{"username":"ann","password":"new"}""");
+
+        Assert.Equal("ann", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.RegistryItem)).Username);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, wrong.StatusCode);
+        Assert.Equal(0, tries);
+    }
+
+    // No volume here has lost its data, or is moving.
+    private static bool NeedsTrouble(HttpMethod method, string pattern) =>
+        $"{method} {pattern}" is "POST /v1/volumes/{volume}/reset" or "DELETE /v1/volumes/{volume}/move";
+
+    internal static async Task<ApiRig> PreparedAsync()
+    {
+        var rig = await ApiRig.StartAsync();
+        rig.Worker = request => new MemoryStream(request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(new ResolvedImage($"sha256:{new string('1', 64)}", Problem: null)) : []);
+        await rig.DeployedAsync();
+        (await rig.DeployAsync("shop", "services: {web: {image: web:1, x-gantry: {ingress: {host: a.test, port: 80}}}, nightly: {image: web:1, deploy: {placement: {constraints: [node.hostname == none]}}, x-gantry: {ingress: {host: b.test, port: 80}, cron: {schedule: '@yearly'}}}}")).Dispose();
+        await rig.WhenThroughAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"old"}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/staff", Bodies["PUT /v1/groups/{group}"])).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", """{"roles":["viewer"],"password":"old password"}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Bodies["POST /v1/credentials"])).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/certificates/shop", Bodies["PUT /v1/certificates/{name}"])).EnsureSuccessStatusCode().Dispose();
+        foreach (var (kind, value) in from kind in (string[])["secrets", "configs"] from value in (string[])["b2xk", "b2xkZXI="] select (kind, value))
+            (await rig.SendAsync(HttpMethod.Put, $"/v1/{kind}/shop", $$"""{"value":"{{value}}"}""")).EnsureSuccessStatusCode().Dispose();
+        await rig.Store.UpdateAsync(
+            tx =>
+            {
+                var gone = tx.State.FindNode("n1")! with { Id = NodeId.Parse("bbbbbbbbbbbbbbbb"), Name = "n2", Index = 1, State = NodeState.Down, KeyHash = "ab" };
+                tx.Put(gone);
+                tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("old_data")] });
+            },
+            TestContext.Current.CancellationToken);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(new JoinToken(JoinTokenId.Parse(Token), NodeRole.Worker, [], TimeProvider.System.GetUtcNow(), TimeProvider.System.GetUtcNow(), 1, "ann")),
+            TestContext.Current.CancellationToken);
+        (await rig.SendAsync(HttpMethod.Post, "/v1/services/nightly/runs")).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenAsync(state => state.Tasks.Any(t => t.Run == 1 && t.Observed.Message != TaskStatusMessages.NoNodeYet));
+        return rig;
+    }
+
+    // There is no earlier version and no update in progress here: release-paused.txt and ReleaseTests have them.
+    private static bool NeedsHistory(string pattern) => pattern == "/v1/services/{service}/rollback" || pattern.Contains("{deployment}", StringComparison.Ordinal);
+
+    private static async Task StopAsync(ApiRig rig)
+    {
+        (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop")).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded) && state.Tasks.All(t => t.HasEnded));
+    }
+
+    private static IEnumerable<(HttpMethod Method, string Pattern)> Changes(ApiRig rig) =>
+        from endpoint in Endpoints(rig)
+        from method in endpoint.Methods.Where(IsChange)
+        orderby endpoint.Pattern.EndsWith("/start", StringComparison.Ordinal), endpoint.Pattern, method
+        select (new HttpMethod(method), endpoint.Pattern);
+
+    // CONNECT is HTTP/2's way to begin exec's web socket: a stream, not a change of the store.
+    private static bool IsChange(string method) => method != HttpMethods.Get && method != HttpMethods.Connect;
+
+    private static IEnumerable<(string Pattern, IReadOnlyList<string> Methods, RouteMetadata Rule)> Endpoints(ApiRig rig) =>
+        from endpoint in rig.App.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+        let rule = endpoint.Metadata.GetRequiredMetadata<RouteMetadata>()
+        where !rule.IsLink
+
+        // A login cannot be tried without being made.
+        where !endpoint.RoutePattern.RawText!.StartsWith("/v1/log", StringComparison.Ordinal)
+        select (endpoint.RoutePattern.RawText!, endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods, rule);
+
+    internal static string Filled(string pattern) => pattern
+        .Replace("{name}", "shop", StringComparison.Ordinal)
+        .Replace("{deployment}", "shop", StringComparison.Ordinal)
+        .Replace("{service}", JobVerb().IsMatch(pattern) ? "nightly" : "web", StringComparison.Ordinal)
+        .Replace("{joinToken}", Token, StringComparison.Ordinal)
+        .Replace("{user}", "ann", StringComparison.Ordinal)
+        .Replace("{group}", "staff", StringComparison.Ordinal)
+        .Replace("{credential}", "ci", StringComparison.Ordinal)
+        .Replace("{node}", "n2", StringComparison.Ordinal)
+        .Replace("{volume}", "old_data", StringComparison.Ordinal)
+        .Replace("{host}", "r.example", StringComparison.Ordinal);
+
+    [GeneratedRegex("/(runs|runs/cancel|suspend|resume)$")]
+    private static partial Regex JobVerb();
+}

@@ -1,0 +1,26 @@
+using System.Net;
+using Gantry.Worker.Docker;
+
+namespace Gantry.Tests.Worker.Docker.Simulated;
+
+/// <summary>Errors with the wording and codes of engine 20.10, which the contract tests compare.</summary>
+internal static class SimulatedErrorFactory
+{
+    public static EngineException NotFound(EngineCallDescription call, string what) =>
+        EngineException.Refused(HttpStatusCode.NotFound, call, what);
+
+    public static EngineException NoSuchContainer(EngineCallDescription call, string container) =>
+        NotFound(call, $"No such container: {container}");
+
+    public static EngineException Conflict(EngineCallDescription call, string what) =>
+        EngineException.Refused(HttpStatusCode.Conflict, call, what);
+
+    public static EngineException Forbidden(EngineCallDescription call, string what) =>
+        EngineException.Refused(HttpStatusCode.Forbidden, call, what);
+
+    public static EngineException BadRequest(EngineCallDescription call, string what) =>
+        EngineException.Refused(HttpStatusCode.BadRequest, call, what);
+
+    public static EngineException ServerError(EngineCallDescription call, string what) =>
+        EngineException.Refused(HttpStatusCode.InternalServerError, call, what);
+}
