@@ -1,4 +1,4 @@
-# Sourced by ./dev: a Docker Engine that answers, and the image that samples and tests use.
+# Sourced by ./dev: starts a Docker Engine and provides the image that samples and tests use.
 
 start_engine() {
   engine_answers && return 0
@@ -12,7 +12,7 @@ start_engine() {
     mount_cgroups
     mkdir -p "$state"
     say "starting dockerd, log in $state/dockerd.log"
-    # Pid files of an engine that is gone (a machine that lost its power) would stop the new one.
+    # Stale PID files, for example after a power loss, would prevent the engine from starting.
     rm -f /var/run/docker.pid /var/run/docker/containerd/containerd.pid
     setsid dockerd >"$state/dockerd.log" 2>&1 </dev/null &
     echo $! >"$state/dockerd.pid"
@@ -20,7 +20,7 @@ start_engine() {
   wait_until 60 engine_answers || die "The Docker Engine did not start within 60 s. See $state/dockerd.log or journalctl -u docker."
 }
 
-# Only an engine that ./dev started, and only when nothing runs in it any more.
+# Stops the engine only if ./dev started it and nothing runs in it.
 stop_engine() {
   local pid
   pid="$(cat "$state/dockerd.pid" 2>/dev/null)" || return 0

@@ -1,7 +1,7 @@
 # Sourced by ./dev: the tests on newer Docker Engines than this machine's. Each runs in the root of a Debian release, with
 # that release's docker, nft and iptables. The roots stay in $state/engines; remove one to get its newest packages.
 
-# The last one is as Docker 29 comes, which keeps its images in containerd.
+# The last entry uses containerd's image store, the default of Docker 29.
 engines=(trixie sid sid-containerd)
 
 # test_engines [ENGINE...]
@@ -10,7 +10,7 @@ test_engines() {
   [ "$(id -u)" = 0 ] || die "Other engines need root."
   [ $# -gt 0 ] || set -- "${engines[@]}"
   install mmdebstrap
-  # As `./dev test` builds them: after it, nothing is left to do.
+  # Build with the same settings as `./dev test`, so that its build is reused.
   export RunAnalyzers=true
   for project in Gantry.DockerTests Gantry.ClusterTests; do dotnet build "tests/$project" -c Release -v quiet; done
   install "${publish_packages[@]}"
@@ -72,7 +72,7 @@ in_root() {
   local root="$1" sdk
   sdk="$(dirname "$(readlink -f "$(command -v dotnet)")")"
   shift
-  # What runs before left there: an engine that was killed leaves its containers.
+  # Remove leftovers of earlier runs: a killed engine leaves its containers behind.
   rm -rf --one-file-system "$root/var/lib/docker" "$root/tmp"
   mkdir -m 1777 "$root/tmp"
   unshare --mount --net --pid --fork --kill-child --propagation private bash -euc '

@@ -1,5 +1,5 @@
-# Sourced by ./dev: what a machine must have, and how it gets there.
-# An entry is a Debian/Ubuntu package; `package=command` is satisfied by the command too, whoever installed it.
+# Sourced by ./dev: lists and installs the required packages. An entry is a Debian/Ubuntu package; `package=command` is
+# satisfied by the command too, whoever installed it.
 
 run_packages=(
   docker.io=dockerd       # the engine
@@ -96,8 +96,8 @@ install_from_conda() {
   ln -sf "/opt/$3/bin/$1" "/usr/local/bin/$3"
 }
 
-# Quiet unless it fails. Without systemd a package must not start its service (RUNLEVEL=1 says so to invoke-rc.d):
-# ./dev starts the engine itself, and a registry on a fixed port is nobody's wish.
+# Quiet unless it fails. Without systemd a package must not start its service (RUNLEVEL=1 says so to invoke-rc.d): ./dev
+# starts the engine itself, and a registry on a fixed port is not wanted.
 apt_get() {
   local log
   log="$(mktemp)"

@@ -1,4 +1,4 @@
-# Sourced by ./dev: what is handed to users. One native executable, a Debian package of it, and a container image.
+# Sourced by ./dev: builds the release artifacts. One native executable, a Debian package of it, and a container image.
 
 own_arch="$(dpkg --print-architecture 2>/dev/null || true)"
 

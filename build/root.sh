@@ -1,4 +1,4 @@
-# Sourced by ./dev before anything else: a root that an engine can live in.
+# Sourced by ./dev before anything else: sets up a root file system in which an engine can run.
 
 # Container engines remount "/", and the kernel refuses where "/" is an ordinary folder, as in a plain chroot. There
 # the whole script moves into a mount namespace whose root is a bind mount of "/", joins the one that its engine already

@@ -48,7 +48,7 @@ traces() {
 
 is_traceless() { [ -z "$(traces "$1")" ]; }
 
-# The first start of a server writes one with its address and its token.
+# The first start of a server writes a context with its address and its token.
 forget_context() {
   "$gantry" context ls --format json | { grep -F "[\"https://$api_listen\"]" || true; } |
     sed 's/^{"name":"\([^"]*\)".*/\1/' | xargs -r "$gantry" context rm >/dev/null
@@ -62,7 +62,7 @@ build_binary() {
   rm -rf "$state/bin.new"
   mkdir -p "$state"
   cp -r artifacts/bin/Gantry/release "$state/bin.new"
-  # No container stops with its server, so a new binary costs nothing.
+  # Containers keep running when the server stops, so replacing the binary is safe.
   stop_server
   rm -rf "$state/bin"
   mv "$state/bin.new" "$state/bin"

@@ -1,4 +1,4 @@
-# Sourced by ./dev: every check that CI makes, counted honestly.
+# Sourced by ./dev: runs all CI checks and counts the results.
 
 results=artifacts/test-results
 passed=0 failed=0 skipped=0
@@ -14,9 +14,9 @@ test_all() {
   # One optimised build serves the analyzers, the tests and the native compiler.
   export RunAnalyzers=true
   if step "build" dotnet build Gantry.slnx -c Release -v quiet; then
-    # A timeout far above the budget turns a hang into a failure that is told.
-    # The first tier computes, the second one mostly waits for the engine: beside each other they take as long as one.
-    # The compiler takes what they leave: some tests have deadlines, and it has none.
+    # A timeout far above the budget turns a hang into a reported failure. The first tier is CPU-bound and the second
+    # mostly waits for the engine, so they run in parallel. The compiler runs at low priority, because some tests have
+    # deadlines.
     background "publish" nice ./dev publish "$packages"
     background Gantry.Tests test_project Gantry.Tests 10m
     run_tier Gantry.DockerTests 20m
@@ -86,7 +86,7 @@ end_of() {
   return $code
 }
 
-# A run that is interrupted takes what it started with it.
+# Stops the background jobs when a run is interrupted.
 stop_background() {
   local pid
   for pid in "${background_pids[@]}"; do kill -- "-$pid" 2>/dev/null || true; done

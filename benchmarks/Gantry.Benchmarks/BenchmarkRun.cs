@@ -1,5 +1,5 @@
 namespace Gantry.Benchmarks;
 
-/// <summary>What every benchmark is given.</summary>
+/// <summary>The inputs of a benchmark.</summary>
 /// <param name="Binary">Path of the published gantry.</param>
 internal sealed record BenchmarkRun(string Binary, TimeProvider Time);

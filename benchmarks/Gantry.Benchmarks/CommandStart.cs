@@ -3,7 +3,7 @@ using Gantry.Benchmarks.Servers;
 
 namespace Gantry.Benchmarks;
 
-/// <summary>What a person waits for before a command does anything, a process each time, and a server before it answers.</summary>
+/// <summary>Measures the startup time of a command and of the server.</summary>
 internal static class CommandStart
 {
     public static Benchmark Benchmark { get; } =

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Gantry.Benchmarks;
 
-/// <summary>One measured number beside what it has to be.</summary>
+/// <summary>A measured value and its target.</summary>
 /// <param name="Unit">As printed after the number: ms, MB, /s, × (a ratio to the floor measured in the same run).</param>
 internal sealed record Figure(string Name, double Measured, Bound Bound, double Target, string Unit)
 {

@@ -13,7 +13,7 @@ internal static class CommandLineErrorReporter
     /// <summary>Detects unknown options, which the parser would accept as arguments: a stack called <c>--ys</c>.</summary>
     public static CliException? OfUnknownOption(ParseResult parsed)
     {
-        // After -- come the words of the command in the container.
+        // Arguments after -- belong to the command in the container.
         var own = parsed.Tokens.TakeWhile(t => t.Type != TokenType.DoubleDash).ToHashSet();
         var arguments = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(a => a.Tokens);
         var unknown = arguments.FirstOrDefault(t => t.Value.Length > 1 && t.Value[0] == '-' && own.Contains(t));

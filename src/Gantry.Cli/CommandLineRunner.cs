@@ -56,7 +56,7 @@ internal static class CommandLineRunner
     private static async Task<int> ParseAndRunAsync(
         IReadOnlyList<string> args, CliEnvironment environment, CommandTreeExtension extension, CancellationToken ct)
     {
-        // What scripts and installers ask of every program.
+        // Scripts and installers expect every program to support this flag.
         if (args is ["--version"])
             args = ["version", "--client"];
         var root = CommandTree.Create(environment, extension, new CompletionNameProvider());

@@ -5,10 +5,12 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Compose;
 
-/// <summary>What the files of a bundle are there for.</summary>
+/// <summary>Classifies the files of a bundle by purpose.</summary>
 public static class BundleFileClassifier
 {
-    /// <summary>Returns the bundle's variables together with those of its env file, and what is wrong in that file.</summary>
+    /// <summary>
+    /// Returns the bundle's variables together with those of its env file, and any errors in that file.
+    /// </summary>
     public static DotenvParseResult Variables(Bundle bundle)
     {
         if (bundle.EnvFile is not { } path)

@@ -125,6 +125,7 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
 /// <param name="IsRequired">False if the file may be missing.</param>
 public sealed record ReferencedFile(string Path, bool IsRequired, ReferencedFileKind Kind);
 
+/// <summary>The purpose of a file that a compose file refers to.</summary>
 public enum ReferencedFileKind
 {
     EnvFile,

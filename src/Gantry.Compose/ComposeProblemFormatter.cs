@@ -5,7 +5,7 @@ using Gantry.Model.Stacks;
 namespace Gantry.Compose;
 
 /// <summary>
-/// Formats problems for people. An error shows its position, message, the line with a caret below it, and the likely
+/// Formats problems for display. An error shows its position, message, the line with a caret below it, and the likely
 /// fix. Warnings and notes take one line each, so that a file with twenty unset variables stays readable.
 /// </summary>
 public static class ComposeProblemFormatter

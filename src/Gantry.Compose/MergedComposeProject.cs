@@ -63,6 +63,7 @@ public sealed class MergedComposeProject
     private static string Written(decimal number) => number.ToString(CultureInfo.InvariantCulture);
 }
 
+/// <summary>The format in which a compose file is written.</summary>
 public enum ComposeOutputFormat
 {
     Yaml,

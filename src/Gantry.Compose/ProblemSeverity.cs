@@ -1,5 +1,6 @@
 namespace Gantry.Compose;
 
+/// <summary>The severity of a problem in a compose file.</summary>
 public enum ProblemSeverity
 {
     /// <summary>The file is applied as written; this only explains how.</summary>

@@ -1,6 +1,8 @@
 namespace Gantry.Worker;
 
-/// <summary>Wakes everyone who waits for a change. It does not say what changed: the waiter must look.</summary>
+/// <summary>
+/// Wakes all waiters when something changes. It carries no data, so waiters must read the state again.
+/// </summary>
 internal sealed class ChangeSignal
 {
     private TaskCompletionSource _next = NewSource();

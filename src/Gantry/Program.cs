@@ -4,6 +4,7 @@ using Gantry.Cli.Output;
 
 namespace Gantry;
 
+/// <summary>The entry point of the <c>gantry</c> binary.</summary>
 internal static class Program
 {
     private static async Task<int> Main(string[] args)

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Gantry.Benchmarks.Clusters;
 
-/// <summary>The web UI in a real browser: how long people wait.</summary>
+/// <summary>Measures the response times of the web UI in a real browser.</summary>
 internal static class PageSpeed
 {
     private const int Visits = 5;

@@ -1,6 +1,6 @@
 namespace Gantry.Benchmarks.Clusters;
 
-/// <summary>How long a database is away. Each figure is a class of its own, with a cluster of its own.</summary>
+/// <summary>Measures database downtime. Each figure is a class of its own, with a cluster of its own.</summary>
 internal static class StatefulSpeed
 {
     public static Benchmark Benchmark { get; } = new("stateful", "outages of PostgreSQL", RunAsync);

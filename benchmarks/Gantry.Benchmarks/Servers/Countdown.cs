@@ -1,6 +1,6 @@
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>Counts what many tell, and says when there were enough.</summary>
+/// <summary>Counts signals from many sources until the expected number is reached.</summary>
 internal sealed class Countdown
 {
     private readonly Lock _lock = new();

@@ -3,7 +3,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>Of <see cref="Assignments"/> what a simulated worker reads.</summary>
+/// <summary>The part of <see cref="Assignments"/> that a simulated worker reads.</summary>
 internal sealed record SimulatedAssignments(long Term, long Version)
 {
     public IReadOnlyList<AssignedTask> Tasks { get; init => field = value ?? []; } = [];

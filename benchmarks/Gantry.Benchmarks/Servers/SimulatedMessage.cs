@@ -4,7 +4,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>Of <see cref="ManagerToWorkerMessage"/> what a simulated worker reads.</summary>
+/// <summary>The part of <see cref="ManagerToWorkerMessage"/> that a simulated worker reads.</summary>
 internal sealed record SimulatedMessage(SimulatedAssignments? Assignments)
 {
     public static readonly JsonSerializerOptions Options = new(ModelJsonContext.Default.Options)

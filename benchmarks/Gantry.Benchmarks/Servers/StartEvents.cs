@@ -2,7 +2,7 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>When the engine said that containers with a label started.</summary>
+/// <summary>Records the engine's start events for containers with a label.</summary>
 internal sealed class StartEvents : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ended = new();

@@ -36,7 +36,9 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         where T : class =>
         CallAsync(ApiRequest.Get(path), type, ct);
 
-    /// <summary>Like <see cref="GetAsync{T}(string, JsonTypeInfo{T}, CancellationToken)"/>, for what takes longer than other calls.</summary>
+    /// <summary>
+    /// Like <see cref="GetAsync{T}(string, JsonTypeInfo{T}, CancellationToken)"/>, for long-running calls.
+    /// </summary>
     public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, TimeSpan deadline, CancellationToken ct)
         where T : class =>
         InTimeAsync(ApiRequest.Get(path), (answer, token) => ReadAsync(answer.Body, type, token), ct, deadline);

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Gantry.Cli.Client;
 
+/// <summary>An HTTP request to the control API.</summary>
 /// <param name="Path">Absolute and already escaped, including the query.</param>
 internal sealed record ApiRequest(string Method, string Path, byte[]? Body = null)
 {

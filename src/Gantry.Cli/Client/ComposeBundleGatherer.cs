@@ -162,6 +162,7 @@ internal sealed record ComposeFileOptions(
     string? ProjectDirectory,
     bool AllowsOutside);
 
+/// <summary>A bundle of local compose files and the result of reading it.</summary>
 /// <param name="StackName">Null if the files are invalid and nothing else names the stack.</param>
 /// <param name="Reading">The result of parsing it on this client; the server parses it again.</param>
 /// <param name="Notes">Messages for the user about which files were chosen.</param>

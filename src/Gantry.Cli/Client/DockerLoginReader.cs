@@ -103,6 +103,7 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
     }
 }
 
+/// <summary>A registry login in the Docker client's configuration.</summary>
 /// <param name="Auth">base64 of <c>user:password</c>.</param>
 internal sealed record DockerConfigAuth(string? Auth, string? Username, string? Password, string? IdentityToken)
 {

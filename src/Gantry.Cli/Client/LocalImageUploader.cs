@@ -41,14 +41,14 @@ internal sealed class LocalImageUploader(ApiClient api)
             docker.BeginErrorReadLine();
             try
             {
-                // It prints the ones that it found, and an error for each of the others.
+                // Docker prints the images that it found, and an error for each of the others.
                 var found = await docker.StandardOutput.ReadToEndAsync(patience.Token);
                 await docker.WaitForExitAsync(patience.Token);
                 return string.IsNullOrWhiteSpace(found) ? [] : JsonSerializer.Deserialize(found, LocalImageJsonContext.Default.IReadOnlyListLocalImageDetails) ?? [];
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
-                // An engine that hangs here is no reason not to deploy there.
+                // A hanging local engine must not prevent a deploy to the cluster.
                 docker.Kill();
                 return [];
             }
@@ -56,7 +56,7 @@ internal sealed class LocalImageUploader(ApiClient api)
     }
 
     /// <summary>Sends the images of a deploy that only this machine's docker has, and adds their ids to its bundle.</summary>
-    /// <param name="services">Those whose image may be one of docker here.</param>
+    /// <param name="services">The services whose image may be in the local Docker Engine.</param>
     /// <param name="isDryRun">Nothing is sent.</param>
     public async Task<Bundle> AddToAsync(Bundle bundle, IReadOnlyList<ServiceSpec> services, bool isDryRun, CancellationToken ct)
     {
@@ -172,4 +172,5 @@ internal sealed record LocalImageDetails(string Id, long Size)
     public bool Is(string image) => Id == image || RepoTags?.Contains(ImageReferenceParser.Familiar(image)) == true;
 }
 
+/// <summary>The layers of an image in the local Docker Engine.</summary>
 internal sealed record LocalImageLayers(IReadOnlyList<string>? Layers);

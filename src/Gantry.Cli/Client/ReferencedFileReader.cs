@@ -123,7 +123,7 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
         return _read[file.Path] = File.Exists(full) ? new BundleFile(file.Path, await ComposeProjectFileReader.ReadAsync(NameOf(file.Kind), file.Path, full, ct)) : null;
     }
 
-    // Not what git keeps for itself, where CI systems store tokens, and not a home directory that is under version control.
+    // Excludes git's own files, where CI systems store tokens, and a home directory that is under version control.
     private bool IsInRepository(string path)
     {
         var root = folder;

@@ -15,7 +15,7 @@ internal sealed class S3BackupClient : IDisposable
     private readonly string _key;
 
     /// <param name="place"><c>s3://BUCKET/KEY</c></param>
-    /// <param name="endpoint">URL of the server; null: as the variables say, or Amazon's.</param>
+    /// <param name="endpoint">The server's URL; null uses the environment variables, or else Amazon S3.</param>
     /// <param name="variable">Returns the value of an environment variable.</param>
     /// <exception cref="CliException">The place is invalid, or the variables with the access key are missing.</exception>
     public S3BackupClient(string place, string? endpoint, Func<string, string?> variable)

@@ -48,7 +48,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
 
     /// <summary>Asks a server that is not trusted yet for its cluster's CA. Nothing is sent to it.</summary>
     /// <returns>PEM. Only to be used once the user has confirmed its fingerprint.</returns>
-    /// <exception cref="CliException">It cannot be reached, or is no Gantry server.</exception>
+    /// <exception cref="CliException">The server is unreachable, or is not a Gantry server.</exception>
     public async Task<string> ReadAuthorityAsync(ApiAddress.Https address, CancellationToken ct)
     {
         try
@@ -57,7 +57,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             {
                 TargetHost = address.Host,
 
-                // Nobody can vouch for it yet: the user compares the fingerprint of its CA.
+                // The certificate cannot be verified yet: the user compares the fingerprint of its CA.
                 RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
             }, token), ct);
             if (tls.RemoteCertificate is X509Certificate2 server && await CaReplacementDetector.FindAsync(tls, address.Authority, server, ct) is { } authority)

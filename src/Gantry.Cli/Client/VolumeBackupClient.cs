@@ -51,7 +51,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
         var receiving = stream.ReadMessageAsync<VolumeOperationResult>(ct);
         var sending = SendAsync(from, stream, ct);
 
-        // A refusal comes before everything is sent. What is left is not waited for: standard input may never end.
+        // A refusal arrives before the upload ends. Do not wait for the rest: standard input may never end.
         if (await Task.WhenAny(receiving, sending) == sending)
             await sending;
         return await receiving;

@@ -2,6 +2,7 @@ using System.CommandLine;
 
 namespace Gantry.Cli.Commands;
 
+/// <summary>Extension methods for defining commands.</summary>
 internal static class CommandBuilderExtensions
 {
     /// <returns>For example <c>gantry stack ls</c>.</returns>

@@ -5,7 +5,7 @@ namespace Gantry.Cli.Commands;
 /// <summary>Asks for values that are not given as arguments.</summary>
 internal static class MissingArgumentPrompt
 {
-    /// <param name="option">What to use without a terminal.</param>
+    /// <param name="option">The option to use when there is no terminal.</param>
     public static async Task<string> TextAsync(CommandContext session, string question, string option, CancellationToken ct)
     {
         if (!session.Environment.InIsTerminal)

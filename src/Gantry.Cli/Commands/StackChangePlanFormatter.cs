@@ -5,7 +5,9 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands;
 
-/// <summary>Formats a plan for people: what is created, replaced, updated in place and removed, why, and on which node.</summary>
+/// <summary>
+/// Formats a plan for display: what is created, replaced, updated in place and removed, why, and on which node.
+/// </summary>
 internal static class StackChangePlanFormatter
 {
     /// <summary>Prints the plan in the format of <c>-o</c>.</summary>

@@ -4,7 +4,9 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.Cli.Output;
 
-/// <summary>Writes routes as a configuration for Caddy 2. What Caddy has no words for stands there as a comment.</summary>
+/// <summary>
+/// Writes routes as a configuration for Caddy 2. Options that Caddy does not support are written as comments.
+/// </summary>
 internal static class CaddyfileWriter
 {
     private const char Indent = '\t';

@@ -16,6 +16,7 @@ internal sealed partial class CliJsonContext : JsonSerializerContext;
 /// <summary>A context without its token.</summary>
 internal sealed record CliContextItem(string Name, bool IsCurrent, IReadOnlyList<string> Addresses, bool HasToken, bool HasCertificateAuthority);
 
+/// <summary>The result of checking a server's health.</summary>
 /// <param name="Fix">What to do next; null if nothing is wrong or nothing is known.</param>
 internal sealed record ServerHealthReport(bool IsHealthy, string Source, string? Problem, string? Fix = null);
 
@@ -48,5 +49,6 @@ internal sealed record ComposeValidationReport(
     internal sealed record ValidationProblem(string Severity, string Code, string Message, string? Hint, string File, int Line, int Column, string? Quote);
 }
 
+/// <summary>The versions of the client, server and engine.</summary>
 /// <param name="Server">Null if no server responded in time; <paramref name="Problem"/> then says why.</param>
 internal sealed record VersionReport(string Client, string? Server, string? Engine, string? Address, string? Problem);

@@ -1,5 +1,6 @@
 namespace Gantry.Cli.Output;
 
+/// <summary>The ANSI codes of text colours.</summary>
 internal enum Colour
 {
     Red = 31,

@@ -2,8 +2,9 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Cli.Output;
 
+/// <summary>The result of one <c>gantry doctor</c> check.</summary>
 /// <param name="Detail">The finding.</param>
-/// <param name="Fix">How to fix it; null if it passed or if the detail says so.</param>
+/// <param name="Fix">How to fix it; null if it passed or if the detail contains the fix.</param>
 internal sealed record DoctorCheck(string Name, DoctorCheckComponent Part, DoctorCheckResult Result, string Detail, string? Fix = null)
 {
     public static DoctorCheck Pass(string name, string detail) => new(name, DoctorCheckComponent.Machine, DoctorCheckResult.Pass, detail);

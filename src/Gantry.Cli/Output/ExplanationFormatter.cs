@@ -2,7 +2,9 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Output;
 
-/// <summary>Formats an explanation for people: the sentence first, then numbers, nodes, last log lines and the fix.</summary>
+/// <summary>
+/// Formats an explanation for display: the sentence first, then numbers, nodes, last log lines and the fix.
+/// </summary>
 internal static class ExplanationFormatter
 {
     public static void Print(Printer printer, Explanation explanation)

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Gantry.Cli.Output;
 
+/// <summary>A system call on a file descriptor failed.</summary>
 /// <param name="error">The kernel's errno.</param>
 internal sealed class FileDescriptorException(int error) : IOException(Marshal.GetPInvokeErrorMessage(error))
 {

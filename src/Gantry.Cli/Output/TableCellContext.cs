@@ -1,5 +1,6 @@
 namespace Gantry.Cli.Output;
 
+/// <summary>The context for formatting a table cell.</summary>
 /// <param name="IsFull"><c>--no-trunc</c>: nothing is truncated.</param>
 /// <param name="Above">The item in the previous row; null in the first row.</param>
 internal readonly record struct TableCellContext<T>(DateTimeOffset Now, bool IsFull, T? Above)

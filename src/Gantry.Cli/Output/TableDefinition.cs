@@ -27,6 +27,7 @@ internal sealed record TableDefinition<T>(
     public Func<T, string> Key { get; init; } = Id;
 }
 
+/// <summary>One column of a table in command output.</summary>
 /// <param name="Header">Upper case; without its spaces it is also a field of <c>--format</c>.</param>
 /// <param name="IsWide">Shown only with <c>-o wide</c>.</param>
 internal sealed record ListTableColumn<T>(string Header, Func<T, TableCellContext<T>, string> Text, bool IsWide = false)

@@ -97,4 +97,5 @@ internal static partial class Terminal
     }
 }
 
+/// <summary>The size of a terminal in characters.</summary>
 internal readonly record struct TerminalSize(int Columns, int Rows);

@@ -28,7 +28,7 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
             throw new CliException(ExitCode.Error, $"{target}: could not {script.Step}: timed out after {within.TotalMinutes:0.#} min.", advice);
         }
 
-        // Ctrl-C reaches ssh too, which then says that it lost its connection.
+        // Ctrl-C reaches ssh too, which then reports that it lost its connection.
         ct.ThrowIfCancellationRequested();
         if (run.ExitCode == 0)
             return run.Output.TrimEnd();

@@ -112,6 +112,7 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
     }
 }
 
+/// <summary>Why the variables in a value could not be replaced.</summary>
 /// <param name="IsRequired">True if a variable that the author marked as required is missing; false if the template
 /// itself is invalid.</param>
 internal sealed record InterpolationError(bool IsRequired, string Message);

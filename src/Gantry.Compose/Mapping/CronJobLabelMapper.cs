@@ -56,7 +56,7 @@ internal static class CronJobLabelMapper
             service.Replicas = new ValueWithPosition<int>(count, replicas.Position);
     }
 
-    // What has no form in crontab stays as it is, and is refused.
+    // An expression without a crontab equivalent is left unchanged and rejected later.
     private static string Translate(string[] fields) => fields switch
     {
         [var second, _, _, _, _, _] when int.TryParse(second, CultureInfo.InvariantCulture, out _) => string.Join(' ', fields[1..]),

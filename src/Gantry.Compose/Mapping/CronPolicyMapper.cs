@@ -8,7 +8,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary><c>x-gantry.cron</c> of a service: when it runs.</summary>
 internal static class CronPolicyMapper
 {
-    // Any time will do: a schedule that has no time in the decades after it never has one.
+    // The start time is arbitrary: a schedule with no occurrence in the following decades never fires.
     private static readonly DateTimeOffset SomeTime = new(2024, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private static readonly Dictionary<string, CronOverlapPolicy> Overlaps = new() { ["allow"] = CronOverlapPolicy.Allow, ["forbid"] = CronOverlapPolicy.Forbid, ["replace"] = CronOverlapPolicy.Replace };

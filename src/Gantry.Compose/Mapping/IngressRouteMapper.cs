@@ -111,7 +111,9 @@ internal static class IngressRouteMapper
     }
 
     /// <summary>Fills in the port where the service leaves no choice.</summary>
-    /// <param name="labels">Of the service and its containers; what they say counts if there is no <c>x-gantry.ingress</c>.</param>
+    /// <param name="labels">
+    /// The labels of the service and its containers; used if there is no <c>x-gantry.ingress</c>.
+    /// </param>
     public static IReadOnlyList<IngressRoute> Complete(ServiceDeclaration service, IReadOnlyList<PublishedPort> published, IReadOnlyDictionary<string, string> labels)
     {
         var ports = GetPorts(published, service.Container);

@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>x-gantry.job</c> of a service, and what <c>deploy</c> says about its runs.</summary>
+/// <summary><c>x-gantry.job</c> of a service, and the <c>deploy</c> settings for its runs.</summary>
 internal static class JobPolicyMapper
 {
     public static readonly ComposeKeyTable<ComposeJobDeclaration> Table = new(
@@ -25,7 +25,7 @@ internal static class JobPolicyMapper
         return draft;
     }
 
-    /// <summary>A service with a schedule, or with settings for a job, is a job without saying so again.</summary>
+    /// <summary>A service with a schedule or job settings is implicitly a job.</summary>
     public static ServiceMode ModeOf(ServiceDeclaration service) => (service.Job is not null || service.Cron is not null, service.Mode) switch
     {
         (true, ServiceMode.Replicated) => ServiceMode.ReplicatedJob,
@@ -33,7 +33,9 @@ internal static class JobPolicyMapper
         var (_, mode) => mode,
     };
 
-    /// <summary>A job restarts on failure unless the file says otherwise; what runs for ever is no job.</summary>
+    /// <summary>
+    /// A job restarts on failure by default. It cannot restart always, because it would never complete.
+    /// </summary>
     public static RestartPolicy RestartOf(ServiceDeclaration service)
     {
         var policy = service.DeployRestart ?? service.Restart ?? new RestartPolicy(RestartCondition.OnFailure);

@@ -34,7 +34,7 @@ internal static class NetworkSpecMapper
         return unused with { Ipv6Subnet = null, Ipv6Addresses = null };
     }
 
-    // The bridge that stands in for it ignores them.
+    // The bridge network that replaces the overlay ignores these options.
     private static void WarnOfOverlayOptions(NetworkSpec network, YamlValue value)
     {
         var unused = network.Options.Keys.Where(key => key == "encrypted" || key.StartsWith("com.docker.network.driver.overlay.", StringComparison.Ordinal));

@@ -41,7 +41,7 @@ internal static class PreDeployJobBuilder
             Build = service.Build,
         };
 
-    // What only one container can have, or what serves others, stays with the service.
+    // The job does not inherit exclusive resources or settings for serving traffic.
     private static ContainerSpec ContainerOf(ContainerSpec container, IReadOnlyList<string> command) => container with
     {
         Command = command,

@@ -25,7 +25,7 @@ internal static class UnsupportedKeys
     // Linux has only one isolation technology, "default". The engine compares without case.
     private static readonly HashSet<string> OnlyDefault = ["services.*.build.isolation", "services.*.isolation"];
 
-    /// <summary>Whether the key only asks for the default behaviour.</summary>
+    /// <summary>Whether the key only requests the default behaviour.</summary>
     public static bool SaysNothing(string place, YamlMappingEntry entry) =>
         entry.Value is YamlNode.Scalar scalar
         && OnlyDefault.Contains($"{place}.{entry.Key}")

@@ -25,7 +25,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
 
     private readonly Channel<string> _lines = Channel.CreateBounded<string>(new BoundedChannelOptions(MostWaiting) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
-    /// <summary>Adds to the line of a request what the ingress could not do, and why.</summary>
+    /// <summary>Adds a failed action and its cause to the request's log line.</summary>
     public static void NoteFailure(HttpContext http, string what, Exception? cause)
     {
         for (; cause is not null; cause = cause.InnerException)
@@ -43,7 +43,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
             $"{ClientAddress.Of(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Plain(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Plain(request.Headers.Referer.ToString())}\" \"{Plain(request.Headers.UserAgent.ToString())}\" {Plain(request.Headers.Host.ToString())} {service} {(long)elapsed.TotalMilliseconds}{failure}\n"));
     }
 
-    /// <summary>Writes to the file until it is cancelled, and then what is left.</summary>
+    /// <summary>Writes to the file until cancelled, then flushes the remaining lines.</summary>
     public async Task RunAsync(CancellationToken ct)
     {
         while (!ct.IsCancellationRequested)

@@ -10,7 +10,7 @@ namespace Gantry.Ingress.Forwarding;
 /// <summary>Passes a request on to a task of its route. If that fails, it tries another one where this cannot do harm.</summary>
 internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider time)
 {
-    /// <summary>Requests with more than this are sent once: what was passed on of them is not kept.</summary>
+    /// <summary>Larger request bodies are not buffered, so those requests are not retried.</summary>
     private const int LongestKeptBody = 64 << 10;
 
     /// <summary>WebSockets and event streams may be silent for long. Dead connections end by TCP's keep-alive.</summary>
@@ -43,7 +43,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
             if (!isRepeatable && failure != Failure.Unsent)
                 break;
 
-            // The forwarder leaves its own verdict there, and refuses to go on after it.
+            // The forwarder sets an error status on the response, and does not retry until it is cleared.
             http.Response.Clear();
         }
 
@@ -83,8 +83,8 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         }
     }
 
-    /// <param name="status">What the forwarder made of it: a body can be too large, too slow, or not well formed.</param>
-    /// <returns>Null if another task may do better.</returns>
+    /// <param name="status">The status set by the forwarder: the body may be too large, too slow or malformed.</param>
+    /// <returns>Null if a retry on another task may succeed.</returns>
     private static DirectResponse? RefusalFor(Failure failure, int status, ServiceRoute route) => failure switch
     {
         Failure.Late => new DirectResponse(StatusCodes.Status504GatewayTimeout, $"Service {route.Upstream.Service} did not answer in time."),
@@ -107,7 +107,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
     private static bool IsGrpc(HttpRequest request) => request.ContentType is { } type && !HttpProtocol.IsHttp11(request.Protocol)
         && type.Split(['+', ';'], StringSplitOptions.TrimEntries)[0].Equals("application/grpc", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>A request is repeated only if it means the same the second time, and if its body is small enough to keep.</summary>
+    /// <summary>A request is retried only if it is idempotent and its body is small enough to buffer.</summary>
     /// <returns>False if it must not be repeated.</returns>
     private static bool TryMakeRepeatable(HttpRequest request)
     {

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Ingress.Forwarding;
 
-/// <summary>Answers requests from outside: those for ACME servers itself, all others by their routes.</summary>
+/// <summary>Handles external requests: answers ACME challenges itself and routes all other requests.</summary>
 internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestCounters counters, AccessLog log, TimeProvider time)
 {
     private const string ChallengePath = "/.well-known/acme-challenge/";
@@ -18,7 +18,7 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
     private readonly Lazy<ResponseCompressor> _compressor = new(() => new ResponseCompressor());
     private volatile ActiveConfiguration _current = new(IngressRouteTable.Empty, IngressConfig.None);
 
-    /// <summary>Requests that have begun go on with the table that they began with.</summary>
+    /// <summary>Replaces the route table. Requests in progress keep the previous one.</summary>
     public void Use(IngressRouteTable table, IngressConfig config)
     {
         var before = _current;

@@ -14,7 +14,9 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
 {
     private static readonly UriCreationOptions Verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
-    /// <summary>The cookie by which a client stays with a task: of each service its own, since several may share a host.</summary>
+    /// <summary>
+    /// Returns the name of the sticky-session cookie. Each service has its own, since several may share a host.
+    /// </summary>
     public static string GetCookieName(Upstream upstream) => $"gantry_{upstream.Service}";
 
     public override async ValueTask TransformRequestAsync(

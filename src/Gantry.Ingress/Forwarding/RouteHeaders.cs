@@ -13,7 +13,9 @@ internal static class RouteHeaders
     /// <summary>Maps each byte to one character and back, so that headers pass unchanged in whatever encoding they are.</summary>
     public static Encoding Encoding => Encoding.Latin1;
 
-    /// <summary>Says where a request came from. Clients could claim anything there, so what they sent is dropped.</summary>
+    /// <summary>
+    /// Sets the forwarding headers. Values sent by the client are dropped, because they can be forged.
+    /// </summary>
     public static void SetForwarded(HttpContext http, ServiceRoute route)
     {
         var headers = http.Request.Headers;

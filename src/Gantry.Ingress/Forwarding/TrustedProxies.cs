@@ -6,7 +6,9 @@ using Microsoft.Extensions.Options;
 
 namespace Gantry.Ingress.Forwarding;
 
-/// <summary>Proxies in front of the ingress, which may say who asks them and whether over TLS. Nobody else is believed.</summary>
+/// <summary>
+/// The proxies in front of the ingress that are trusted to report the client's address and use of TLS.
+/// </summary>
 /// <param name="ranges">CIDR.</param>
 internal sealed class TrustedProxies(IEnumerable<string> ranges)
 {
@@ -15,7 +17,7 @@ internal sealed class TrustedProxies(IEnumerable<string> ranges)
 
     private readonly ForwardedHeadersMiddleware _headers = new(static _ => Task.CompletedTask, NullLoggerFactory.Instance, Options.Create(OptionsOf(ranges)));
 
-    /// <summary>From here on, the request is the one of the client behind these proxies.</summary>
+    /// <summary>Replaces the request's origin with that of the client behind the trusted proxies.</summary>
     public void Apply(HttpContext http)
     {
         _headers.ApplyForwarders(http);
@@ -33,7 +35,7 @@ internal sealed class TrustedProxies(IEnumerable<string> ranges)
             OriginalProtoHeaderName = OriginalProto,
         };
 
-        // By default it believes this machine.
+        // By default, the middleware trusts the loopback address.
         options.KnownProxies.Clear();
         options.KnownIPNetworks.Clear();
         foreach (var range in ranges)

@@ -14,7 +14,7 @@ internal sealed class CertificateTable
 
     private volatile Dictionary<string, TlsAlpnChallengeCertificate> _proofs = [];
 
-    /// <summary>Whether an ACME server may come and look at a certificate.</summary>
+    /// <summary>Whether the table has ACME challenge certificates.</summary>
     public bool HasProofs => _proofs.Count > 0;
 
     /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
@@ -25,7 +25,7 @@ internal sealed class CertificateTable
             : OptionsFor(GetServerName(context), [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11])),
     };
 
-    /// <summary>The same for HTTP/3, over which no ACME server asks.</summary>
+    /// <summary>The TLS options for HTTP/3, which ACME servers do not use.</summary>
     public TlsHandshakeCallbackOptions QuicHandshakes => new()
     {
         OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(OptionsFor(GetServerName(context), [SslApplicationProtocol.Http3])),

@@ -14,7 +14,7 @@ namespace Gantry.Ingress.Hosting;
 /// </summary>
 internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFolder folder, TimeProvider time, ILogger log)
 {
-    /// <summary>How long open requests may go on once another process waits for the port.</summary>
+    /// <summary>How long open requests may continue once another process waits for the port.</summary>
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromMilliseconds(250);

@@ -22,7 +22,9 @@ namespace Gantry.Ingress.Hosting;
 /// <param name="sockets">Descriptors of the listening sockets.</param>
 public sealed partial class IngressServer(IngressRuntimeFolder folder, string owner, IngressSocketDescriptors sockets, TimeProvider time, ILoggerFactory logs) : IDisposable
 {
-    /// <summary>How long streams of a task that has left the service may go on: about as long as the task itself may.</summary>
+    /// <summary>
+    /// How long streams to a task may continue after it leaves the service: about as long as the task itself may run.
+    /// </summary>
     private static readonly TimeSpan TaskDrain = TimeSpan.FromSeconds(30);
 
     private readonly ILogger _log = logs.CreateLogger<IngressServer>();
@@ -34,7 +36,9 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     private RequestHandler? _handler;
     private IngressStatus _status = new("", IngressStatus.ProgramOf(Environment.ProcessPath ?? ""));
 
-    /// <param name="finished">No further connections are wanted: it ends with the last open one.</param>
+    /// <param name="finished">
+    /// Signals the server to stop accepting connections and exit when the last one closes.
+    /// </param>
     public async Task RunAsync(Action ready, CancellationToken finished)
     {
         var log = new AccessLog(Path.Combine(owner, "ingress-access.log"), time);
@@ -140,7 +144,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         }
     }
 
-    /// <summary><c>GET</c> says what it does; <c>PUT</c> gives it a configuration first.</summary>
+    /// <summary><c>GET</c> returns the status; <c>PUT</c> applies a configuration first.</summary>
     private async Task ControlAsync(HttpContext context)
     {
         if (HttpMethods.IsPut(context.Request.Method))
@@ -155,7 +159,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         await context.Response.Body.WriteAsync(JsonWithoutDefaults.WriteBytes(_status with { Traffic = _counters.Totals }), context.RequestAborted);
     }
 
-    /// <exception cref="JsonException">It is no configuration: the one from before goes on.</exception>
+    /// <exception cref="JsonException">The configuration is invalid; the previous one stays active.</exception>
     private async Task ApplyAsync(byte[] config, CancellationToken ct)
     {
         var next = JsonWithoutDefaults.Read<IngressConfig>(config);
@@ -177,6 +181,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     private partial void LogDamaged(string reason);
 }
 
+/// <summary>The file descriptors of the inherited listening sockets.</summary>
 /// <param name="Http">Null: none.</param>
 /// <param name="Https">Null: none.</param>
 public sealed record IngressSocketDescriptors(ulong? Http, ulong? Https);

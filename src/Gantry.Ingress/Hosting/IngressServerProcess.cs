@@ -6,13 +6,13 @@ namespace Gantry.Ingress.Hosting;
 /// <summary>A process that answers requests on inherited sockets.</summary>
 internal sealed class IngressServerProcess : IDisposable
 {
-    /// <summary>The line that it writes when it answers.</summary>
+    /// <summary>The line that the process prints when it is ready to serve requests.</summary>
     public const string Ready = "ready";
 
     /// <summary>How long it may take to start. A debug build compiles itself meanwhile.</summary>
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long open connections may go on after its successor has taken over.</summary>
+    /// <summary>How long open connections may continue after its successor has taken over.</summary>
     public static readonly TimeSpan Drain = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(2);
@@ -42,7 +42,7 @@ internal sealed class IngressServerProcess : IDisposable
         var open = listeners.Where(l => l.Socket is not null).ToList();
         var process = new Process
         {
-            // Its standard input ends with this process, so that it never stays alone.
+            // The child's standard input closes when this process exits, so the child is never orphaned.
             StartInfo = new ProcessStartInfo(folder.Program, ["ingress", "serve", "--folder", folder.Path, "--owner", owner, .. open.SelectMany(l => new[] { l.Option, $"{l.Socket!.Handle}" })])
             {
                 RedirectStandardInput = true,
@@ -73,7 +73,7 @@ internal sealed class IngressServerProcess : IDisposable
         }
     }
 
-    /// <summary>Tells it to take no further connections and to end with the last open one.</summary>
+    /// <summary>Signals the process to stop accepting connections and exit when the last one closes.</summary>
     public void Finish() => _process.StandardInput.Close();
 
     public void Kill() => _process.Kill();

@@ -6,8 +6,9 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Ingress.Hosting;
 
 /// <summary>
-/// Holds the listening sockets and keeps a process that answers on them. If that process dies, connections wait until the next
-/// one takes them, with or without a worker. Being told of a new program (SIGHUP), it starts that one first and then lets the old one finish.
+/// Holds the listening sockets and supervises the server process. If that process dies, connections queue until its
+/// replacement accepts them, with or without a worker. On SIGHUP, starts the new binary and then drains the old
+/// process.
 /// </summary>
 /// <param name="owner">The data folder of the node: when it is gone, so is the node, and the ingress ends.</param>
 public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder, string owner, IPEndPoint? http, IPEndPoint? https, TimeProvider time, ILogger<IngressServerSupervisor> log)
@@ -17,7 +18,9 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
 
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1);
 
-    /// <summary>A process that ends sooner is not replaced at once: it would end again.</summary>
+    /// <summary>
+    /// A process that exits within this time is restarted with a delay, since it would probably exit again.
+    /// </summary>
     private static readonly TimeSpan ProvenAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>Short enough that its replacement still answers within a second.</summary>
@@ -28,7 +31,7 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
     private readonly SemaphoreSlim _wake = new(0);
     private volatile bool _isReplacing;
 
-    /// <returns>When it was told to end, or the node is gone.</returns>
+    /// <returns>Completes when shutdown is requested or the node is removed.</returns>
     public async Task RunAsync(CancellationToken ct)
     {
         using var held = new FileStream(folder.Lock, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
@@ -95,7 +98,7 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
             return next;
         }
 
-        // The old one goes on: a new program that does not start must not end what works.
+        // Keep the old process: a new binary that fails to start must not cause an outage.
         LogNotReady(next.Id);
         next.Kill();
         next.Dispose();
@@ -120,7 +123,7 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
         }
         catch (IOException)
         {
-            // A worker is just writing there, to start the next keeper.
+            // A worker is writing to the folder to start the next supervisor.
         }
     }
 

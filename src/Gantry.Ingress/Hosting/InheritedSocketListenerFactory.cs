@@ -51,7 +51,7 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
                 }
                 catch (SocketException)
                 {
-                    // The client was gone before it was its turn.
+                    // The client disconnected before the connection was accepted.
                 }
             }
 
@@ -59,7 +59,9 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
             return null;
         }
 
-        /// <summary>Connections may go on for minutes. A keeper that replaces one that died needs the address now.</summary>
+        /// <summary>
+        /// Connections may stay open for minutes, but a replacement supervisor needs the address immediately.
+        /// </summary>
         public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
         {
             await _unbound.CancelAsync();

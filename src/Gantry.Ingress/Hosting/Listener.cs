@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Gantry.Ingress.Hosting;
 
 /// <summary>An address on which the ingress listens. The socket stays open while the processes that answer on it change.</summary>
-/// <param name="Option">How a process is told of it.</param>
+/// <param name="Option">The option that passes the socket to a server process.</param>
 internal sealed record Listener(IPEndPoint Address, string Option)
 {
     public Socket? Socket { get; private set; }
@@ -19,7 +19,7 @@ internal sealed record Listener(IPEndPoint Address, string Option)
         return true;
     }
 
-    /// <returns>False while somebody else listens there.</returns>
+    /// <returns>False while another process listens on the address.</returns>
     public bool TryListen(int backlog)
     {
         // A machine without IPv6 listens on all addresses that it has.

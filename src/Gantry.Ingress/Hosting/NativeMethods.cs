@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Gantry.Ingress.Hosting;
 
-/// <summary>What .NET has no way to ask of the kernel: a session of its own, limits, memory that stays out of swap, and sockets that a new program inherits.</summary>
+/// <summary>
+/// System calls that .NET does not expose: sessions, resource limits, memory locking and socket inheritance.
+/// </summary>
 internal static partial class NativeMethods
 {
     private const int SetDescriptorFlags = 2;

@@ -23,7 +23,7 @@ internal sealed class PublicListenerOptions
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MaxRequestBufferSize = null;
 
-        // The rest is for connections to tasks: a process without any files left can answer nobody.
+        // The remaining file descriptors are reserved for connections to tasks, without which no request can be served.
         kestrel.Limits.MaxConcurrentConnections = NativeMethods.RaiseOpenFiles() / 4 * 3;
 
         // A browser that pauses a download reads nothing for a while.

@@ -26,7 +26,9 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
 
     public SslServerAuthenticationOptions Options => new() { ServerCertificateContext = _certificate.Value, ApplicationProtocols = [Protocol] };
 
-    /// <summary>Reads ahead whether the client is an ACME server: the callback that selects a certificate is not told.</summary>
+    /// <summary>
+    /// Peeks at the handshake to detect an ACME server: the certificate selection callback lacks this information.
+    /// </summary>
     public static async Task RecognizeAsync(ConnectionContext connection)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);

@@ -9,14 +9,16 @@ namespace Gantry.Ingress.Routing;
 
 /// <summary>
 /// One port of one task, with the connections to it. After it has left the configuration, its idle connections close at
-/// once and its requests may go on until a bound is reached.
+/// once and its requests may continue until a timeout.
 /// </summary>
 internal sealed class Destination : IDisposable
 {
     /// <summary>The default of Go's HTTP client, and so of Caddy and Traefik.</summary>
     private const int MaxResponseHeaderKibibytes = 10 << 10;
 
-    /// <summary>Long enough for one lost packet. A container that is gone does not refuse connections: nobody answers.</summary>
+    /// <summary>
+    /// Long enough for one lost packet. Connections to a removed container time out instead of being refused.
+    /// </summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a destination to which no connection could be opened is the last choice.</summary>
@@ -44,7 +46,7 @@ internal sealed class Destination : IDisposable
     /// <summary><c>http://10.128.0.2:8080/</c></summary>
     public string Prefix { get; }
 
-    /// <summary>Names it in cookies, without telling its address.</summary>
+    /// <summary>Identifies the destination in cookies without revealing its address.</summary>
     public string Id { get; }
 
     public HttpMessageInvoker Client { get; }
@@ -99,8 +101,8 @@ internal sealed class Destination : IDisposable
             Dispose();
     }
 
-    /// <summary>It has left the configuration.</summary>
-    /// <param name="bound">How long its requests may go on.</param>
+    /// <summary>Marks the destination as removed from the configuration.</summary>
+    /// <param name="bound">How long its requests may continue.</param>
     public void Retire(TimeSpan bound)
     {
         _ended.CancelAfter(bound);

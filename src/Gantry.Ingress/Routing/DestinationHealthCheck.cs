@@ -3,7 +3,7 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.Ingress.Routing;
 
-/// <summary>Asks one task again and again whether it can answer a route, until it is disposed.</summary>
+/// <summary>Periodically checks the health of one task for a route, until disposed.</summary>
 internal sealed class DestinationHealthCheck : IDisposable
 {
     private readonly PeriodicTimer _timer;
@@ -61,5 +61,6 @@ internal sealed class DestinationHealthCheck : IDisposable
     }
 }
 
+/// <summary>The request that the ingress sends to check a task's health.</summary>
 /// <param name="Host">A host of the route, since programs refuse names that they do not know. Null: the task's address.</param>
 internal sealed record HealthCheckRequest(IngressHealthCheck Check, string? Host, bool IsH2c);

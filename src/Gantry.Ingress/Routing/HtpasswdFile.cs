@@ -12,7 +12,9 @@ internal sealed class HtpasswdFile(string text)
     /// <summary>Passwords are slow to check, on purpose, and browsers send them with each request.</summary>
     private const int MostRemembered = 1_000;
 
-    /// <summary>Whoever guesses passwords gets one core, and other requests the rest.</summary>
+    /// <summary>
+    /// Limits password checks to one core, so that a brute-force attack cannot starve other requests.
+    /// </summary>
     private static readonly SemaphoreSlim Checking = new(1);
 
     private readonly Dictionary<string, string> _hashes = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)

@@ -6,7 +6,7 @@ namespace Gantry.Ingress.Routing;
 /// Turns each new configuration into a table, and keeps what lives longer than one: connections to tasks, their health, and how many requests
 /// a client has left. For one caller at a time.
 /// </summary>
-/// <param name="drain">How long requests to a destination that left the configuration may go on.</param>
+/// <param name="drain">How long requests to a destination that left the configuration may continue.</param>
 internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time) : IDisposable
 {
     private Dictionary<(string Address, int Port), Destination> _destinations = [];

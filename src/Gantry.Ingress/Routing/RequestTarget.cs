@@ -11,7 +11,7 @@ namespace Gantry.Ingress.Routing;
 /// <param name="Query">Empty, or beginning with a question mark.</param>
 internal readonly record struct RequestTarget(string Path, string Query)
 {
-    /// <summary>Patterns come from those who deploy, paths from anybody.</summary>
+    /// <summary>Patterns come from deployers, but paths are untrusted input.</summary>
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Visible ASCII, except what some servers take for the end of the path or of a segment.</summary>

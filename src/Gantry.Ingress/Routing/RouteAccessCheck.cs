@@ -7,7 +7,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Gantry.Ingress.Routing;
 
 /// <summary>Decides which requests of a route reach a task.</summary>
-/// <param name="passwords">Null: none are needed, or they are not here yet, and then nobody passes.</param>
+/// <param name="passwords">
+/// Null if no passwords are required, or if they have not arrived yet; in the latter case all requests are denied.
+/// </param>
 internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? passwords) : IDisposable
 {
     private readonly IPNetwork[] _allow = [.. rule.Allow.Select(r => IPNetwork.Parse(r))];
@@ -22,7 +24,9 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
             SegmentsPerWindow = 4,
         }));
 
-    /// <summary>Whether it still decides as a new one would, so that clients keep what they have left.</summary>
+    /// <summary>
+    /// Whether this check still matches the route, so that it can be reused with its rate limit state.
+    /// </summary>
     public bool IsFor(IngressRoute other, HtpasswdFile? others) =>
         rule.RateLimit == other.RateLimit && rule.BasicAuth == other.BasicAuth && passwords?.Text == others?.Text && rule.MaxBodyBytes == other.MaxBodyBytes
         && rule.Maintenance == other.Maintenance && rule.Allow.SequenceEqual(other.Allow) && rule.Deny.SequenceEqual(other.Deny);

@@ -47,7 +47,7 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
         LoadBalancingPolicy.RoundRobin or LoadBalancingPolicy.Unrecognized or _ => left[(int)(Interlocked.Increment(ref _next) % (uint)left.Count)],
     };
 
-    // Begins each time with another one, or the first would get all requests of a quiet service.
+    // Rotate the starting point, or the first destination would get all requests of an idle service.
     private Destination LeastOf(IReadOnlyList<Destination> left)
     {
         var start = Interlocked.Increment(ref _next);

@@ -8,10 +8,13 @@ internal sealed class DecryptionCheck(DataKeyCipher cipher)
 {
     private const int MaxNamed = 20;
 
-    // Whatever this process writes later, it can decrypt.
+    // A pass is final: this process can decrypt every value that it writes later.
     private volatile bool _hasPassed;
 
-    /// <summary>Tells the keys of another cluster or another time from a few damaged values, which must not stop the server.</summary>
+    /// <summary>
+    /// Distinguishes the keys of another cluster or another time from a few damaged values, which must not stop the
+    /// server.
+    /// </summary>
     /// <param name="cipher">Null when there are no keys.</param>
     /// <exception cref="CryptographicException">Tasks need encrypted values, and the keys decrypt none at all.</exception>
     public static void ThrowIfWrongKeys(Snapshot state, DataKeyCipher? cipher, EncryptionKeyStore keys)

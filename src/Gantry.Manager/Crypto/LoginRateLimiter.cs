@@ -16,10 +16,10 @@ internal sealed class LoginRateLimiter(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, Attempts> _ofAddresses = [];
 
-    // By a hash, because names come from anybody and may be long.
+    // Keyed by hash, because user names are untrusted input and may be long.
     private readonly Dictionary<int, Attempts> _ofUsers = [];
 
-    /// <summary>Counts an attempt before it is checked: many at once are not more than one after the other.</summary>
+    /// <summary>Counts an attempt before it is checked, so that concurrent attempts cannot exceed the limit.</summary>
     /// <param name="client">Null: a local one.</param>
     /// <returns>How long to wait instead; null if it may be tried now.</returns>
     public TimeSpan? Begin(IPAddress? client, string user)
@@ -36,7 +36,7 @@ internal sealed class LoginRateLimiter(TimeProvider time)
         }
     }
 
-    /// <summary>The attempt was right, and counts no longer.</summary>
+    /// <summary>Removes a successful attempt from the count.</summary>
     public void Succeed(IPAddress? client, string user)
     {
         lock (_lock)

@@ -15,7 +15,9 @@ internal static class PasswordHasher
     private const int HashBytes = 32;
     private const string Method = "pbkdf2-sha256";
 
-    /// <summary>Takes as long to check as that of a user, so that nobody learns which users exist.</summary>
+    /// <summary>
+    /// A dummy hash that takes as long to check as a real one, so that timing does not reveal which users exist.
+    /// </summary>
     private static readonly string OfNobody = Write(new byte[SaltBytes], new byte[HashBytes]);
 
     public static string Of(string password)

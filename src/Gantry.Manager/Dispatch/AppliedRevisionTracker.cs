@@ -23,7 +23,7 @@ internal sealed class AppliedRevisionTracker
             _sent.Enqueue((version, revision));
     }
 
-    /// <returns>False when that was known.</returns>
+    /// <returns>False if the version was already acknowledged.</returns>
     public bool Acknowledge(long version)
     {
         lock (_lock)

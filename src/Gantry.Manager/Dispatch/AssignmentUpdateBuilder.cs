@@ -13,7 +13,7 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
 {
     private readonly AppliedRevisionTracker _applied = new();
 
-    // The revisions at which the node was told first that a task stops.
+    // The revision at which each task's stop was first sent to the node.
     private readonly Dictionary<TaskId, long> _stopping = [];
 
     // Written by the session, read when looking for sessions to wake.
@@ -32,11 +32,11 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
         _told is { } told && shared.State.Find(node) is not null && told.HoldsIn(shared, node) && (NamesDue is { IsCompleted: false } || told.HasNamesOf(shared))
         && !(IsAnnouncing && told.Tasks.Values.Any(t => t.IsAnnounced && IsEverywhere(t.Id)));
 
-    /// <summary>Whether the node waits for others to apply that one of its tasks leaves.</summary>
+    /// <summary>Whether the node is waiting for other nodes to stop routing to one of its tasks.</summary>
     public bool IsAnnouncing { get; private set; }
 
     /// <summary>The node has applied all messages up to a version.</summary>
-    /// <returns>False when that was known.</returns>
+    /// <returns>False if the version was already acknowledged.</returns>
     public bool Acknowledge(long version) => _applied.Acknowledge(version);
 
     /// <summary>Whether the node has applied the state of a revision, given by its number.</summary>
@@ -62,7 +62,7 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
         if (Version < WorkerProtocolVersion.PartialParts && next is not null)
             next = ForEarlierRelease(next, now, hasMesh: shared.State.Find(node)?.Mesh is not null);
 
-        // In this order: other sessions ask at any moment whether this node has applied what it was told.
+        // The order matters: other sessions may check at any time whether this node has applied its assignments.
         if (next is not null)
             _applied.Sent(++_version, shared.State.Revision.Number);
         _told = now;
@@ -78,7 +78,7 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
 
     private bool IsEverywhere(TaskId task) => isEverywhere is null || isEverywhere(_stopping.GetValueOrDefault(task));
 
-    // A container that leaves gets no stop signal before no node leads clients to it any more.
+    // A container gets its stop signal only after all nodes have stopped routing to it.
     private NodeAssignments Announced(NodeAssignments now, long revision)
     {
         var leaving = now.Tasks.Values.Where(t => t.DrainFor is not null).ToList();

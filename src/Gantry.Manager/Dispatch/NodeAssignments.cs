@@ -222,7 +222,7 @@ internal sealed record NodeAssignments(
             ? revision.Container with { StopGracePeriod = service.Spec.Container.StopGracePeriod }
             : revision.Container;
 
-    // Whoever removes or stops a stack wants it gone, and an unhealthy task does not serve anybody.
+    // Do not drain if the stack is being removed or stopped, or if the task is unhealthy and serves no traffic.
     private static TimeSpan? DrainOf(ServiceTask task, Service? service) =>
         task is { Desired: DesiredTaskState.Shutdown, HasEnded: false, Observed.Health: not TaskHealth.Unhealthy } && service is { IsRemoved: false, IsStopped: false }
             ? service.Release.EffectiveDrain

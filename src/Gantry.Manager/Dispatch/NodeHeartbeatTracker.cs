@@ -34,8 +34,8 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     }
 
     /// <summary>
-    /// Records that the node's worker stops in order. The node counts as suspected at once, and its tasks are replaced
-    /// only after the grace period for restarts.
+    /// Records that the node's worker is shutting down gracefully. The node counts as suspected at once, and its tasks
+    /// are replaced only after the grace period for restarts.
     /// </summary>
     public void RecordStop(NodeId node)
     {

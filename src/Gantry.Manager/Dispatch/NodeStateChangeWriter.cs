@@ -68,6 +68,6 @@ internal static class NodeStateChangeWriter
 /// <param name="IsHeldBack">Most other nodes are silent too, so the node is not marked as suspected or down.</param>
 internal sealed record NodeStateChange(NodeId Node, NodeState To, bool IsHeldBack = false)
 {
-    /// <summary>The node is silent because its worker stopped in order.</summary>
+    /// <summary>The node sends no heartbeats because its worker shut down gracefully.</summary>
     public bool IsWorkerStopped { get; init; }
 }

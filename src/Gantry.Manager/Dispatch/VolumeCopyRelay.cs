@@ -9,7 +9,7 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
     private VolumeMoveStream? _source;
     private VolumeMoveStream? _target;
 
-    /// <summary>What the target has told the user with its last result; null if nothing.</summary>
+    /// <summary>The warning in the target's last result; null if there is none.</summary>
     public string? Warning { get; private set; }
 
     /// <exception cref="WorkerConnectionException">A worker cannot be reached, or refuses.</exception>
@@ -29,7 +29,7 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
         var (source, target) = _source is not null && _target is not null ? (_source, _target) : throw new InvalidOperationException("Not connected.");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
 
-        // A target whose disk is full says so while the source is still sending.
+        // The target may report a full disk while the source is still sending.
         var receiving = target.ReadResultAsync(stop.Token);
         var sending = SendAsync(source, target, isFinal, progress, stop.Token);
         try
@@ -63,7 +63,7 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
             await progress(count, ct);
         }
 
-        // The target takes the pass for complete only after the source has said that it is.
+        // The target treats the pass as complete only after the source has confirmed it.
         await source.ReadResultAsync(ct);
         await target.GuardAsync(() => to.EndAsync(ct));
     }

@@ -116,7 +116,8 @@ internal sealed class WorkerSessions(
             pulse.RecordStop(node);
         if (_lines.TryGetValue(node, out var line))
         {
-            // Others may wait for just this node. It looks again for itself at each heartbeat, in case it missed one of theirs.
+            // Other sessions may be waiting for this acknowledgement. This session also rechecks at each heartbeat, in
+            // case it missed one of theirs.
             if (line.Feed.Acknowledge(heartbeat.Version))
             {
                 foreach (var (_, waiting) in _lines)

@@ -9,13 +9,15 @@ namespace Gantry.Manager.Operations;
 /// <param name="Name">The name shown in events and deployments.</param>
 internal sealed record Caller(string Name, AccessLevel Access)
 {
-    /// <summary>What they may do in single stacks beyond <see cref="Access"/>. Empty: nothing more.</summary>
+    /// <summary>The caller's access to individual stacks beyond <see cref="Access"/>. Empty: nothing more.</summary>
     public IReadOnlyDictionary<string, AccessLevel> Stacks { get; init; } = ReadOnlyDictionary<string, AccessLevel>.Empty;
 
-    /// <summary>What they may deploy without the role operator, each a <see cref="Privilege.Rule"/>.</summary>
+    /// <summary>
+    /// The privileges that the caller may deploy without the role operator, each a <see cref="Privilege.Rule"/>.
+    /// </summary>
     public IReadOnlyList<string> AllowRules { get; init; } = [];
 
-    /// <summary>From where the request came, an IP address; <c>local</c> for the server's socket.</summary>
+    /// <summary>The caller's IP address; <c>local</c> for the server's socket.</summary>
     public string? Address { get; init; }
 
     public Actor Actor => new(Name, Address);
@@ -23,10 +25,12 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <summary>The stack to which <see cref="Access"/> is limited; null for the whole cluster.</summary>
     public string? Stack { get; init; }
 
-    /// <summary>With what they proved who they are; null for the server's own administrator and for nodes.</summary>
+    /// <summary>
+    /// The credential that authenticated the caller; null for the server's own administrator and for nodes.
+    /// </summary>
     public CredentialId? Credential { get; init; }
 
-    /// <summary>Whether that was made to do less than its user may do.</summary>
+    /// <summary>Whether the credential was restricted to fewer permissions than its user has.</summary>
     public bool IsLimited { get; init; }
 
     /// <summary>Whether the request came with a cookie, which browsers also send for other pages.</summary>
@@ -41,7 +45,7 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <param name="stack">Null: in the whole cluster.</param>
     public AccessLevel In(string? stack) => Stack is not null && stack != Stack ? AccessLevel.Self : stack is not null && Stacks.TryGetValue(stack, out var more) && more > Access ? more : Access;
 
-    /// <param name="stack">Null: what belongs to no stack.</param>
+    /// <param name="stack">Null for objects that belong to no stack.</param>
     public bool MaySee(string? stack) => In(stack) >= AccessLevel.Read;
 
     /// <summary>
@@ -65,7 +69,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
             ? new StackChangeOutcome.Forbidden($"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Text(refused)}. Ask a user with the role operator. {RuleHint(refused)}")
             : null;
 
-    /// <summary>Checks whether somebody with a role in one stack may deploy what uses things of others.</summary>
+    /// <summary>
+    /// Checks whether a caller with a stack-scoped role may deploy a stack that uses resources of other stacks.
+    /// </summary>
     /// <param name="foreign">The result of <see cref="CrossStackReferenceFinder"/>.</param>
     /// <returns>Null when they may.</returns>
     public StackChangeOutcome.Forbidden? RefuseForeign(IEnumerable<Privilege> foreign) =>
@@ -74,7 +80,7 @@ internal sealed record Caller(string Name, AccessLevel Access)
             : null;
 
     /// <summary>Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.</summary>
-    /// <returns>Why not, for people; null when they may.</returns>
+    /// <returns>Why not, for display; null when they may.</returns>
     public string? RefuseImageName(string image) =>
         NotAllowed([Privilege.Of("image.name", ImageReferenceParser.NameOf(ImageReferenceParser.Familiar(image)))]) is { Count: > 0 } refused
             ? $"The nodes know the image only by its ID, because {Name} has no permission to set the name {image} for all stacks. A deploy from this machine uses it anyway. {RuleHint(refused)}"

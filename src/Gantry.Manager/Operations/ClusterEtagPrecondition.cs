@@ -6,7 +6,7 @@ namespace Gantry.Manager.Operations;
 /// <param name="Seen">Null when none was given.</param>
 internal readonly record struct ClusterEtagPrecondition(ClusterRevision? Seen)
 {
-    /// <returns>How it differs, for people; null when the precondition is met.</returns>
+    /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Refuse(Snapshot state) => Seen is null || Seen == state.ModifiedAt(StoredObjectKey.Settings)
         ? null
         : $"The cluster settings are at revision {state.ModifiedAt(StoredObjectKey.Settings)}, but the request expects {Seen}. Read them again, then retry.";

@@ -7,7 +7,7 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Operations;
 
 /// <summary>
-/// Finds what a stack uses of others: whoever may change only one stack must not reach the data of another through it. Pure.
+/// Finds references to resources of other stacks, so that a stack-scoped role cannot reach another stack's data. Pure.
 /// </summary>
 internal static class CrossStackReferenceFinder
 {
@@ -34,6 +34,7 @@ internal static class CrossStackReferenceFinder
         state.FindVolume(volume)?.Stack != stack
         && state.Nodes.Any(n => n.ForeignVolumes.Any(name => VolumeNameTemplate.Matches(volume, name)) || n.MadeVolumes?.Any(m => VolumeNameTemplate.Matches(volume, m.Name) && !IsLeftBy(stack, m)) == true);
 
-    // The name alone does not say it: shop_backup_data may be of shop or of shop_backup. It counts only for volumes without the label.
+    // The name alone is ambiguous: shop_backup_data may be of shop or of shop_backup. It counts only for volumes
+    // without the label.
     private static bool IsLeftBy(string stack, VolumeSpec made) => made.Stack is { } owner ? owner == stack : made.Name.StartsWith($"{stack}_", StringComparison.Ordinal);
 }

@@ -23,7 +23,7 @@ internal sealed record NodeEtagPrecondition(string? Seen)
         return StableHash.Sha256Hex(JsonSerializer.SerializeToUtf8Bytes(decided, ApiJsonContext.Default.NodeUpdateRequest))[..TagLength];
     }
 
-    /// <returns>How it differs, for people; null when the precondition is met.</returns>
+    /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Refuse(Node node) => Seen is null || Seen == TagOf(node)
         ? null
         : $"The availability or labels of node '{node.Name}' have changed since they were read. Read them again, then retry.";

@@ -9,7 +9,7 @@ namespace Gantry.Manager.Operations;
 internal sealed record SecretEtagPrecondition(string? Seen, bool MustBeNew)
 {
     /// <param name="newest">Null when it does not exist.</param>
-    /// <returns>How it differs, for people; null when the precondition is met.</returns>
+    /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Refuse(SecretKind kind, string name, StoredSecretVersion? newest)
     {
         if (MustBeNew && newest is not null)

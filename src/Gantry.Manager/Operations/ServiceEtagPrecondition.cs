@@ -9,7 +9,7 @@ internal sealed record ServiceEtagPrecondition(ClusterRevision? Seen)
 {
     public static readonly ServiceEtagPrecondition None = new((ClusterRevision?)null);
 
-    /// <returns>How it differs, for people; null when the precondition is met.</returns>
+    /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Refuse(Snapshot state, Service service)
     {
         var now = state.ModifiedAt(StoredObjectKey.Of(service.Id));

@@ -13,7 +13,7 @@ internal sealed record StackEtagPrecondition(string? Seen = null, bool MustExist
 {
     public static readonly StackEtagPrecondition None = new();
 
-    /// <returns>How it differs, for people; null when the precondition is met.</returns>
+    /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Refuse(string name, Stack? stack)
     {
         if (MustBeNew && stack is not null)
@@ -34,7 +34,7 @@ internal sealed record StackEtagPrecondition(string? Seen = null, bool MustExist
 /// <param name="MustBeNew">The registry must not have a login yet.</param>
 internal sealed record RegistryLoginEtagPrecondition(ClusterRevision? Seen, bool MustBeNew)
 {
-    /// <returns>How it differs, for people; null when the precondition is met.</returns>
+    /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Refuse(Snapshot state, string host)
     {
         var now = state.ModifiedAt(StoredObjectKey.OfRegistry(host));
@@ -53,7 +53,7 @@ internal sealed record RegistryLoginEtagPrecondition(ClusterRevision? Seen, bool
 internal readonly record struct JoinTokenEtagPrecondition(ClusterRevision? Seen)
 {
     /// <param name="id">Null when the token is about to be created.</param>
-    /// <returns>How it differs, for people; null when the precondition is met.</returns>
+    /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Refuse(Snapshot state, JoinTokenId? id)
     {
         if (Seen is not { } seen)

@@ -80,7 +80,9 @@ internal static class StackHostPrivilegeDetector
             : [Privilege.Of($"{field}: requests from the nodes to {host}, a registry that no service uses yet", "image.registry", host)];
     }
 
-    /// <summary>Root in a container is a privilege only where <see cref="ClusterSettings.RunAsNonRoot"/> says so.</summary>
+    /// <summary>
+    /// Root in a container is a privilege only where <see cref="ClusterSettings.RunAsNonRoot"/> is set.
+    /// </summary>
     /// <param name="user">As compose writes it, <c>USER[:GROUP]</c>. Only a number is known not to be root: the image decides what a name means.</param>
     public static IEnumerable<Privilege> OfUser(Snapshot state, string field, string? user) =>
         !state.Settings.RunAsNonRoot || (user?.Split(':')[0] is { } id && id.All(char.IsAsciiDigit) && int.TryParse(id, CultureInfo.InvariantCulture, out var number) && number > 0)
@@ -89,13 +91,13 @@ internal static class StackHostPrivilegeDetector
 
     public static IEnumerable<Privilege> OfVolume(Snapshot state, string volume) => OfVolume(state, volume, state.FindVolume(volume)?.Spec.External == true);
 
-    /// <summary>Whoever writes to a volume may decide what runs in the containers that mount it.</summary>
+    /// <summary>Write access to a volume can control what runs in the containers that mount it.</summary>
     public static IEnumerable<Privilege> OfVolumeUsers(Snapshot state, string volume) =>
         state.Services.Where(s => !s.IsRemoved && MountsAny(s, [volume])).SelectMany(s => OfTasks(state, s));
 
     /// <summary>
-    /// What workers may give the containers of a stack once this is deployed by somebody who may: what it asks for, and what those of
-    /// earlier revisions were given, which an update may return to.
+    /// Returns the privileges that workers may grant the stack's containers after an authorized deploy: those it
+    /// requests, and those of earlier revisions, which a rollback may restore.
     /// </summary>
     /// <returns>Each as its <see cref="Privilege.Description"/>.</returns>
     public static IReadOnlyList<string> Granted(Snapshot state, StackSpec stack)
@@ -113,7 +115,7 @@ internal static class StackHostPrivilegeDetector
         if (deployer >= AccessLevel.Operate)
             return stack with { PlainVolumes = null, PlainNetworks = null };
 
-        // Services that have left the file run on.
+        // Services that were removed from the file keep running.
         var running = state.ServicesOf(spec.Name).Select(s => s.Container).ToList();
         return stack with
         {
@@ -167,7 +169,7 @@ internal static class StackHostPrivilegeDetector
     private static IEnumerable<VolumeSpec> Existing(Snapshot state, string volume) =>
         state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Concat(state.Volumes.Select(v => v.Spec)).Where(v => VolumeNameTemplate.Matches(volume, v.Name));
 
-    // Nobody knows what the others are: the engine's network `host`, or a volume that is a folder of the node.
+    // Unknown objects could be anything, such as the engine's `host` network or a volume bound to a host folder.
     private static IEnumerable<Privilege> OfExternalNetwork(Snapshot state, string network) =>
         state.FindNetwork(network) is { Stack: not null } owned ? OfNetworks([owned.Spec]) : [Privilege.Of($"networks.{network}: not created by Gantry", "external.networks", network)];
 

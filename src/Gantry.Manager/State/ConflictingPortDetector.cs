@@ -5,7 +5,7 @@ namespace Gantry.Manager.State;
 /// <summary>Finds published ports of a service that another process holds on nodes where the service runs. Pure.</summary>
 internal static class ConflictingPortDetector
 {
-    /// <returns>For people, without a full stop; null when there is no conflict.</returns>
+    /// <returns>User-facing text, without a full stop; null when there is no conflict.</returns>
     public static string? ReasonOf(Snapshot state, Service service)
     {
         if (service.Spec.Ports.Count == 0 || service.IsStopped || service.IsRemoved)

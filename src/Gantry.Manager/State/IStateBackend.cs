@@ -28,5 +28,6 @@ internal interface IStateBackend : IAsyncDisposable
     Task RemoveEventsAsync(long until, CancellationToken ct);
 }
 
+/// <summary>An event with the revision of its commit.</summary>
 /// <param name="Revision">The revision of the commit that it describes.</param>
 internal sealed record StoredEvent(ClusterRevision Revision, ClusterEvent Event);

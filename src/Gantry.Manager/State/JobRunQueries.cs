@@ -5,7 +5,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.State;
 
-/// <summary>What the runs of a job say about it. Pure.</summary>
+/// <summary>Derives the state of a job from its runs. Pure.</summary>
 internal static class JobRunQueries
 {
     /// <summary>

@@ -23,7 +23,7 @@ internal static class NodeDiskPressureDetector
     public static bool IsFull(bool wasFull, long usedBytes, long bytes) =>
         usedBytes > 0 && bytes > 0 && Share(usedBytes, bytes) >= (wasFull ? FreeAgainShare : FullShare);
 
-    /// <returns>What is wrong with the node, for people; null when nothing is.</returns>
+    /// <returns>What is wrong with the node, for display; null when nothing is.</returns>
     public static string? ProblemOf(Node node) => node is { Problem: null, IsDiskFull: true }
         ? $"disk {Share(node.Usage.DiskUsedBytes, node.Facts.DiskBytes) * 100:0} % full: it cannot pull new images"
         : node.Problem;

@@ -22,7 +22,7 @@ internal static class NodeLossTracker
     /// <summary>Heartbeats are missing, but the node does not count as down yet.</summary>
     public static bool IsSilent(Node node) => node.State == NodeState.Suspected || node.Problem == HeldBack;
 
-    /// <returns>The task's node, if it sends no news about the task; null when the task has ended.</returns>
+    /// <returns>The task's node, if it is not reporting on the task; null when the task has ended.</returns>
     public static Node? UnheardOn(Snapshot state, ServiceTask task) =>
         task is { HasEnded: false, NodeId: { } id } && state.Find(id) is { } node && (IsSilent(node) || node.State is NodeState.Down or NodeState.EngineDown or NodeState.Incompatible)
             ? node

@@ -3,8 +3,8 @@ using Gantry.Model.Api;
 namespace Gantry.Manager.State;
 
 /// <summary>
-/// What one thing used over the last 24 hours, in 12 KB: every ten seconds of the last hour, every minute of the last
-/// six, and every five minutes of the rest. Each longer step is the mean of its samples. Not thread-safe.
+/// The resource usage of one object over the last 24 hours, in 12 KB: every ten seconds of the last hour, every minute
+/// of the last six, and every five minutes of the rest. Each longer step is the mean of its samples. Not thread-safe.
 /// </summary>
 internal sealed class ResourceUsageSeries
 {
@@ -14,7 +14,7 @@ internal sealed class ResourceUsageSeries
     /// <summary>How far back it reaches.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromHours(24);
 
-    /// <summary>Of something that has not been seen. Never written.</summary>
+    /// <summary>The series of an object without samples. Never modified.</summary>
     public static readonly ResourceUsageSeries Empty = new();
 
     private readonly ResourceUsageRingBuffer[] _rings =

@@ -4,7 +4,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.State;
 
-/// <summary>Returns a service to an earlier revision of its containers, and to what the file said of it then: where they may run, for example.</summary>
+/// <summary>
+/// Returns a service to an earlier revision of its containers, and to the settings that it had then, such as placement.
+/// </summary>
 internal static class ServiceRollbackExtensions
 {
     extension(Transaction tx)
@@ -33,7 +35,7 @@ internal static class ServiceRollbackExtensions
         };
 
         /// <summary>Tasks of the revision that still run are left alone. A number of replicas set by a user is kept.</summary>
-        /// <param name="reason">Why, for people.</param>
+        /// <param name="reason">Why, for display.</param>
         /// <param name="isRequested">A user asked for it: no deployment has failed.</param>
         public Service RollBack(Service service, ServiceRevision to, string reason, DateTimeOffset now, bool isRequested = false) =>
             tx.PutRevised(
@@ -51,7 +53,9 @@ internal static class ServiceRollbackExtensions
                 now);
     }
 
-    /// <summary>Before the switch of a blue-green release, the restored tasks are those that serve, and go on to.</summary>
+    /// <summary>
+    /// Before a blue-green switch, the restored tasks are still serving traffic and continue to do so.
+    /// </summary>
     /// <returns>The rollout with which a rollback begins; null if it begins like any update.</returns>
     public static Rollout? CreateRolloutBackTo(this Service service, int revision, DateTimeOffset now) =>
         service.ServingRevision == revision ? new Rollout(service.Revision, revision, now) { StepReachedAt = now, IsRollback = true } : null;

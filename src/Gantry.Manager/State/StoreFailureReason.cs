@@ -1,5 +1,6 @@
 namespace Gantry.Manager.State;
 
+/// <summary>Why the store could not save a change.</summary>
 internal enum StoreFailureReason
 {
     /// <summary>No space left.</summary>

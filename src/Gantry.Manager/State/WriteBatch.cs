@@ -8,5 +8,6 @@ namespace Gantry.Manager.State;
 /// <param name="Events">One batch per commit that has events.</param>
 internal sealed record WriteBatch(ClusterRevision Previous, Snapshot After, IReadOnlyList<VersionedWrite> Writes, IReadOnlyList<EventBatch> Events);
 
+/// <summary>A write with the revision number that it assigns.</summary>
 /// <param name="ModifiedAt">The revision number that the object gets.</param>
 internal readonly record struct VersionedWrite(StoreWrite Write, long ModifiedAt);

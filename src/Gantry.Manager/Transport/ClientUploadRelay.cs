@@ -1,6 +1,6 @@
 namespace Gantry.Manager.Transport;
 
-/// <summary>Passes what a client sends on to a worker, while the worker's answers go back.</summary>
+/// <summary>Relays a client's upload to a worker, and the worker's responses back to the client.</summary>
 internal static class ClientUploadRelay
 {
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
@@ -12,8 +12,8 @@ internal static class ClientUploadRelay
         var sending = client.CopyToAsync(worker, ending.Token);
         var answering = answerAsync(ending.Token);
 
-        // When one of them ends, the other does so soon: a client closes after the last answer, and a worker that takes no more says
-        // why. Cancelling the read at once would abort the connection, and with it the answer.
+        // When one of them ends, the other does so soon: a client closes after the last answer, and a worker that stops
+        // reading sends the reason. Cancelling the read at once would abort the connection, and with it the answer.
         await Task.WhenAny(sending, answering);
         await Task.WhenAny(Task.WhenAll(sending, answering), Task.Delay(EndsWithin, time, ct));
         await ending.CancelAsync();

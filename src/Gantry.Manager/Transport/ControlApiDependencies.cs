@@ -29,6 +29,6 @@ internal sealed record ServerRuntimeStatus(
     Func<NodeId?> NodeId,
     Func<CancellationToken, Task<IReadOnlyList<ServerSelfCheckResult>>> Checks)
 {
-    /// <summary>Returns where browsers find the web UI.</summary>
+    /// <summary>Returns the URL of the web UI.</summary>
     public Func<string> PageAddress { get; init; } = () => "";
 }

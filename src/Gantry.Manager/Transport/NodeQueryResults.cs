@@ -4,7 +4,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Transport;
 
-/// <summary>What the nodes answered to one question.</summary>
+/// <summary>The responses of the nodes to one query.</summary>
 /// <param name="All">Ordered by the name of the node.</param>
 /// <param name="Missing">Names of nodes that did not answer.</param>
 internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> All, IReadOnlyList<string> Missing)

@@ -31,7 +31,9 @@ internal static class ObjectNameResolver
         public string? StackAsked(HttpContext http) =>
             http.QueryText("stack") is { } name && !http.WantsEvents ? state.StackNamed(name).Name : http.QueryText("stack");
 
-        /// <param name="caller">Whom it must not tell of services that they may not see, not even that a name is ambiguous. Null: anybody who may see all.</param>
+        /// <param name="caller">
+        /// Services that this caller may not see are hidden, even from ambiguity errors. Null hides nothing.
+        /// </param>
         public Service ServiceNamed(string text, Caller? caller = null)
         {
             if (RandomId.TryParse(text, out var id) && state.Find(new ServiceId(id)) is { } known && Sees(caller, known.Stack))

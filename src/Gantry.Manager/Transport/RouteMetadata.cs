@@ -15,7 +15,10 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <summary>Error statuses that it may return in addition to those of every route: 400, 401, 403 and 500.</summary>
     public IReadOnlyList<int> Problems { get; init; } = [];
 
-    /// <summary>How callers may use it who have roles in single stacks only, if the URL names no stack or anything of one.</summary>
+    /// <summary>
+    /// The access of callers who have only stack-scoped roles, if the URL does not identify a stack or one of its
+    /// objects.
+    /// </summary>
     public StackScopedRoleAccess ForStacks { get; init; }
 
     /// <summary>Whether it can respond with server-sent events on request.</summary>

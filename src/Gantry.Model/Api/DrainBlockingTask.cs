@@ -8,5 +8,5 @@ namespace Gantry.Model.Api;
 /// </summary>
 /// <param name="IsGone">It has left the node, and waits to be placed elsewhere.</param>
 /// <param name="HasNoPlace">No node fits it, or its replacement.</param>
-/// <param name="Why">One sentence for people: what it is waiting for.</param>
+/// <param name="Why">One sentence for display: what it is waiting for.</param>
 public sealed record DrainBlockingTask(TaskId Id, string Task, string State, bool IsGone, bool HasNoPlace, string Why);

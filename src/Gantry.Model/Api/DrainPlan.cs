@@ -5,12 +5,13 @@ namespace Gantry.Model.Api;
 /// <param name="Tasks">Other tasks that no node can take, one sentence each.</param>
 public sealed record DrainPlan(IReadOnlyList<DrainPlanVolume> Volumes, IReadOnlyList<string> Tasks);
 
+/// <summary>A volume that ties services to the node being drained.</summary>
 /// <param name="Services">Full names of the services that stop if it stays.</param>
 /// <param name="Target">The node that it can be moved to; null if there is none.</param>
 /// <param name="Problem">Why it cannot be moved; null if it can.</param>
 public sealed record DrainPlanVolume(string Name, IReadOnlyList<string> Services, string? Target, string? Problem)
 {
-    /// <summary>Returns one sentence for people.</summary>
+    /// <summary>Returns one sentence for display.</summary>
     public string Describe() =>
         $"Volume {Name} of {string.Join(", ", Services)} has its data on this node. {(Target is null ? Problem : $"It can be moved to {Target}.")}";
 }

@@ -11,7 +11,7 @@ namespace Gantry.Model.Api;
 public sealed record EventIntegrityReport(int Events, DateTimeOffset? From, DateTimeOffset? Until, IReadOnlyList<EventLogTampering> Problems);
 
 /// <summary>Events that are not as they were written.</summary>
-/// <param name="After">The last event before them; null when there is none.</param>
+/// <param name="After">The last event before the affected ones; null if there is none.</param>
 /// <param name="Before">The first event after them; null when there is none.</param>
 public sealed record EventLogTampering(EventLogTamperingKind Kind, EventItem? After, EventItem? Before)
 {
@@ -19,6 +19,7 @@ public sealed record EventLogTampering(EventLogTamperingKind Kind, EventItem? Af
     public EventItem? Stored { get; init; }
 }
 
+/// <summary>How the event log was tampered with.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<EventLogTamperingKind>))]
 public enum EventLogTamperingKind
 {

@@ -13,6 +13,7 @@ public sealed record Explanation(
     IReadOnlyList<string> LastLogLines,
     string? Fix);
 
+/// <summary>Whether a task fits on a node, and why.</summary>
 /// <param name="Reasons">One per filter that rejects the node, with numbers; empty for a node that fits.</param>
 public sealed record NodeFitResult(string Node, bool Fits, IReadOnlyList<string> Reasons)
 {
@@ -26,5 +27,6 @@ public sealed record NodeFitResult(string Node, bool Fits, IReadOnlyList<string>
     public IReadOnlyList<ExplanationDetail> Score { get; init => field = value ?? []; } = [];
 }
 
+/// <summary>A named value that supports an explanation.</summary>
 /// <param name="Name">For example <c>last exit</c>.</param>
 public sealed record ExplanationDetail(string Name, string Value);

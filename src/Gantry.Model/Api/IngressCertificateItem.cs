@@ -7,7 +7,7 @@ namespace Gantry.Model.Api;
 /// <param name="Hosts">The names in it.</param>
 /// <param name="ValidFrom">Null: there is none yet.</param>
 /// <param name="ValidUntil">As <paramref name="ValidFrom"/>.</param>
-/// <param name="Chain">The certificate and those between it and the root, PEM.</param>
+/// <param name="Chain">The certificate and its intermediates, PEM.</param>
 /// <param name="Problem">Why it could not be obtained or renewed; null: no problem.</param>
 /// <param name="RetryAt">The next attempt after a problem.</param>
 public sealed record IngressCertificateItem(

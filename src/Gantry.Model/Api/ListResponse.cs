@@ -12,5 +12,5 @@ public sealed record ListResponse<T>(IReadOnlyList<T> Items, string Revision)
 }
 
 /// <summary>Data that a node should have provided but did not.</summary>
-/// <param name="Reason">For people, including what to do next.</param>
+/// <param name="Reason">User-facing text, including what to do next.</param>
 public sealed record NodeQueryFailure(string Node, string Reason);

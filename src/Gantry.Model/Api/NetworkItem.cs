@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 
 namespace Gantry.Model.Api;
 
+/// <summary>A network as returned by the API.</summary>
 /// <param name="Subnets">CIDR by node name.</param>
 /// <param name="Problems">Why a node cannot get a subnet, by node name.</param>
 public sealed record NetworkItem(

@@ -4,6 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Model.Api;
 
+/// <summary>A node as returned by the API.</summary>
 /// <param name="Held">Resources reserved by its tasks.</param>
 /// <param name="IsCurrent">The node of the server that responded.</param>
 public sealed record NodeItem(

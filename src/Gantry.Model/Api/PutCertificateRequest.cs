@@ -1,6 +1,6 @@
 namespace Gantry.Model.Api;
 
 /// <summary>Body of <c>PUT /v1/certificates/{name}</c>.</summary>
-/// <param name="Chain">The certificate first, then those between it and the root, PEM.</param>
+/// <param name="Chain">The certificate first, then its intermediates, PEM.</param>
 /// <param name="Key">The private key, unencrypted, PEM.</param>
 public sealed record PutCertificateRequest(string Chain, string Key);

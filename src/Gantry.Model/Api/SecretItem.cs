@@ -29,11 +29,14 @@ public sealed record SecretItem(string Name, int Version, string? Stack, DateTim
 /// <param name="DeploymentId">The deployment to follow.</param>
 public sealed record SecretRestart(string Service, DeploymentId DeploymentId);
 
+/// <summary>A request to restore an earlier value of a secret or config.</summary>
 /// <param name="Version">The version whose value is stored again; null for the last one with another value.</param>
 public sealed record SecretRollbackRequest(int? Version = null);
 
+/// <summary>A request to remove unused versions of a secret or config.</summary>
 /// <param name="All">Also remove the current version if no service uses the secret or config.</param>
 public sealed record SecretPruneRequest(bool All = false);
 
+/// <summary>A request to store a value for a secret or config.</summary>
 /// <param name="Value">As base64.</param>
 public sealed record PutSecretRequest(byte[] Value);

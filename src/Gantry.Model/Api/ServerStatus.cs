@@ -11,5 +11,6 @@ public sealed record ServerStatus(
     string StoreBackend,
     IReadOnlyList<ServerSelfCheckResult> Checks);
 
+/// <summary>The result of one of the server's health checks.</summary>
 /// <param name="Problem">What is wrong and what to do; null when the check passes.</param>
 public sealed record ServerSelfCheckResult(string Name, string? Problem, string? Detail = null);

@@ -19,6 +19,7 @@ public sealed record StackChangePlan(
         Volumes.All(v => v.Kind == PlannedChangeType.None);
 }
 
+/// <summary>How a plan changes an object.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<PlannedChangeType>))]
 public enum PlannedChangeType
 {
@@ -34,13 +35,15 @@ public enum PlannedChangeType
     Remove,
 }
 
-/// <param name="Note">For people, for example that an existing foreign volume of that name is used.</param>
+/// <summary>The planned change to a resource such as a network or volume.</summary>
+/// <param name="Note">User-facing text, for example that an existing foreign volume of that name is used.</param>
 public sealed record PlannedResourceChange(string Name, PlannedChangeType Kind, string? Note = null)
 {
     /// <summary>For a volume: the nodes between whose copies a user must choose before the deploy. Otherwise empty.</summary>
     public IReadOnlyList<string> Candidates { get; init => field = value ?? []; } = [];
 }
 
+/// <summary>The planned change to a service and its tasks.</summary>
 /// <param name="Reasons">What differs, for example <c>image: nginx:1 → nginx:2</c>.</param>
 public sealed record PlannedServiceChange(string Service, PlannedChangeType Kind, IReadOnlyList<string> Reasons, IReadOnlyList<PlannedTaskChange> Tasks)
 {
@@ -53,6 +56,7 @@ public sealed record PlannedServiceChange(string Service, PlannedChangeType Kind
 /// <param name="Nodes">Names of the nodes that lack it.</param>
 public sealed record ImageMissingOnNodes(string Image, long Bytes, IReadOnlyList<string> Nodes);
 
+/// <summary>The planned change to one slot of a service.</summary>
 /// <param name="Node">Where it will run; null when no node fits or the task is removed.</param>
 /// <param name="FromNode">Where its predecessor runs; null when there is none.</param>
 /// <param name="Blocked">Why no node fits, per node with numbers; null when one does.</param>

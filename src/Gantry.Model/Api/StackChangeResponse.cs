@@ -8,6 +8,6 @@ namespace Gantry.Model.Api;
 public sealed record StackChangeResponse(DeploymentId? DeploymentId, string Revision, StackChangePlan Plan, IReadOnlyList<string> Warnings);
 
 /// <summary>A running task that moves to a better node.</summary>
-/// <param name="Why">The reason, with numbers, for people.</param>
+/// <param name="Why">The reason, with numbers, for display.</param>
 /// <param name="IsUnderWay">The move had already been decided before this request.</param>
 public sealed record RebalanceMove(TaskId Id, string Task, string From, string To, string Why, bool IsUnderWay);

@@ -1,5 +1,5 @@
 namespace Gantry.Model.Api;
 
 /// <summary>What differs between two revisions of a stack.</summary>
-/// <param name="Changes">One line each, for people; values that may be secrets are not shown.</param>
+/// <param name="Changes">One line each, for display; values that may be secrets are not shown.</param>
 public sealed record StackRevisionDifference(string Stack, int From, int To, IReadOnlyList<string> Changes);

@@ -3,6 +3,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Model.Api;
 
+/// <summary>A task as returned by the API.</summary>
 /// <param name="Node">The node's name; null while none is assigned.</param>
 /// <param name="Desired">Shutdown for a task that has ended or was replaced.</param>
 /// <param name="State">The short form: <c>pending preparing ready starting running lost complete failed shutdown orphaned</c>.</param>
@@ -27,11 +28,11 @@ public sealed record TaskItem(
 {
     /// <summary>
     /// What <c>scale</c> and <c>update</c> changed in its service since the deploy, one sentence each; empty once the
-    /// task is to stop.
+    /// task is being stopped.
     /// </summary>
     public IReadOnlyList<string> Overrides { get; init => field = value ?? []; } = [];
 
-    /// <summary>It waits until then, because its predecessors failed. Null: it does not.</summary>
+    /// <summary>When the task starts, if failures of its predecessors delay it; otherwise null.</summary>
     public DateTimeOffset? RestartsAt { get; init; }
 
     /// <summary>When the task was given up because its node was lost. Null when it is not lost, or has ended.</summary>

@@ -2,6 +2,7 @@ using Gantry.Model.Users;
 
 namespace Gantry.Model.Api;
 
+/// <summary>A user group with its roles and members.</summary>
 public sealed record UserGroupItem(string Name, IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string> Users, DateTimeOffset CreatedAt)
 {
     /// <inheritdoc cref="UserGroup.AllowRules"/>

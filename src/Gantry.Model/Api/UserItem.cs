@@ -2,6 +2,7 @@ using Gantry.Model.Users;
 
 namespace Gantry.Model.Api;
 
+/// <summary>A user as returned by the API.</summary>
 /// <param name="HasPassword">Whether they can log in, and not only use tokens.</param>
 public sealed record UserItem(string Name, IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string> Groups, bool HasPassword, DateTimeOffset CreatedAt)
 {
@@ -13,6 +14,6 @@ public sealed record UserItem(string Name, IReadOnlyList<RoleGrant> Roles, IRead
 /// <param name="Text">The token, or for an access key ID and secret in one.</param>
 public sealed record NewCredential(UserCredentialItem Credential, string Text);
 
-/// <summary>Where the web UI is, and how to begin.</summary>
-/// <param name="Code">With it the first user is created. Null when there are users already: they log in.</param>
+/// <summary>The address of the web UI and the setup code for the first user.</summary>
+/// <param name="Code">The code required to create the first user; null if users exist.</param>
 public sealed record WebUiAccessResponse(string Address, string? Code);

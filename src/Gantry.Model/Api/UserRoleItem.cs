@@ -7,6 +7,7 @@ namespace Gantry.Model.Api;
 /// <param name="Holders">Who was given exactly this role. Those with a later one may do the same.</param>
 public sealed record UserRoleItem(Role Name, string Summary, IReadOnlyList<UserRoleHolder> Holders, IReadOnlyList<PermittedApiRoute> Actions);
 
+/// <summary>A user who holds a role.</summary>
 /// <param name="Stack">Null: the whole cluster.</param>
 /// <param name="Group">The group through which the user has it; null when it is their own.</param>
 public sealed record UserRoleHolder(string User, string? Stack, string? Group);

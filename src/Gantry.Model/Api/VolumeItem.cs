@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 
 namespace Gantry.Model.Api;
 
+/// <summary>A volume as returned by the API.</summary>
 /// <param name="Nodes">Names of the nodes that hold its current data.</param>
 /// <param name="UsedBy">Full names of the services that mount it.</param>
 public sealed record VolumeItem(
@@ -42,7 +43,7 @@ public sealed record VolumeItem(
 public sealed record VolumeMoveItem(
     string Id, string From, string To, Volumes.VolumeMovePhase Phase, IReadOnlyList<string> Volumes, long CopiedBytes, long TotalBytes, string? Message);
 
-/// <summary>What a registry says about a tag.</summary>
+/// <summary>The result of resolving a tag at its registry.</summary>
 /// <param name="Digest"><c>sha256:…</c>; null if it is unknown.</param>
-/// <param name="Problem">Why it is unknown, for people.</param>
+/// <param name="Problem">Why it is unknown, for display.</param>
 public sealed record ImageTagResolution(string? Digest, string? Problem);

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Certificates;
 
+/// <summary>The origin of an ingress certificate.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<IngressCertificateSource>))]
 public enum IngressCertificateSource
 {

@@ -14,7 +14,7 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
     /// <summary>The names in it.</summary>
     public IReadOnlyList<string> Hosts { get; init => field = value ?? []; } = [];
 
-    /// <summary>The certificate and those between it and the root, PEM.</summary>
+    /// <summary>The certificate and its intermediates, PEM.</summary>
     public string Chain { get; init => field = value ?? ""; } = "";
 
     /// <summary>The encrypted private key, PKCS#8 in PEM.</summary>
@@ -27,7 +27,7 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
     /// <summary>While an ACME server checks the host.</summary>
     public IReadOnlyList<AcmeChallenge> Challenges { get; init => field = value ?? []; } = [];
 
-    /// <summary>Why it could not be obtained or renewed, for people. Null: no problem.</summary>
+    /// <summary>Why it could not be obtained or renewed, for display. Null: no problem.</summary>
     public string? Problem { get; init; }
 
     /// <summary>Failed attempts in a row.</summary>
@@ -36,7 +36,7 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
     /// <summary>No further attempt before this time.</summary>
     public DateTimeOffset? RetryAt { get; init; }
 
-    /// <summary>A third of its life is left from here on.</summary>
+    /// <summary>The time at which a third of the certificate's lifetime remains.</summary>
     public DateTimeOffset RenewAt => ValidUntil - ((ValidUntil - ValidFrom) / 3);
 
     byte[] IEncryptedObject.Ciphertext => SealedKey;

@@ -34,19 +34,23 @@ public sealed record Deployment(
 
     public DateTimeOffset? FinishedAt { get; init; }
 
-    /// <summary>Overrides by <c>scale</c> and <c>update</c> that this deploy replaced with the file's values, for people.</summary>
+    /// <summary>
+    /// Overrides by <c>scale</c> and <c>update</c> that this deploy replaced with the file's values, for display.
+    /// </summary>
     public IReadOnlyList<string> ReplacedOverrides { get; init => field = value ?? []; } = [];
 
-    /// <summary>What a user can ask of it now; nothing once it has finished.</summary>
+    /// <summary>The actions currently available to a user; empty once the deployment has finished.</summary>
     public IReadOnlyList<RolloutAction> AllowedActions { get; init => field = value ?? []; } = [];
 
-    /// <summary>What had become of each task that it created when it finished: the first 500. Empty while it runs.</summary>
+    /// <summary>
+    /// The outcomes of the first 500 tasks that the deployment created, as of its end. Empty while it runs.
+    /// </summary>
     public IReadOnlyList<TaskOutcome> Tasks { get; init => field = value ?? []; } = [];
 
     /// <summary>How its tasks failed: the first 100.</summary>
     public IReadOnlyList<TaskFailure> Failures { get; init => field = value ?? []; } = [];
 
-    /// <summary>Settings of its tasks that engines accepted but ignore, for people.</summary>
+    /// <summary>Settings of its tasks that engines accepted but ignore, for display.</summary>
     public IReadOnlyList<string> EngineWarnings { get; init => field = value ?? []; } = [];
 
     /// <summary>After a failure: the services that were not rolled back. Empty otherwise.</summary>
@@ -62,14 +66,16 @@ public sealed record KeptChange(string Service)
     /// <summary>The deployment has removed the service.</summary>
     public bool IsRemoved { get; init; }
 
-    /// <summary>Why it did not go back with the stack, for people. Null when the stack was not rolled back.</summary>
+    /// <summary>Why it did not go back with the stack, for display. Null when the stack was not rolled back.</summary>
     public string? Reason { get; init; }
 
     /// <summary>Returns a sentence for people that follows the name of the service.</summary>
     public string Describe() => $"{(IsRemoved ? "stays removed" : "stays at the new version")}{(Reason is null ? "" : $": {Reason}")}.";
 }
 
-/// <summary>What became of one task of a deployment. If it failed, <see cref="Deployment.Failures"/> says how.</summary>
+/// <summary>
+/// The outcome of one task of a deployment. If it failed, <see cref="Deployment.Failures"/> says how.
+/// </summary>
 /// <param name="Task">Its name, for example <c>shop_web.1</c>.</param>
 /// <param name="Node">Null if it never had one.</param>
 /// <param name="State">As <c>gantry ps</c> shows it, for example <c>running</c>, <c>failed</c> or <c>shutdown</c>.</param>
@@ -79,7 +85,7 @@ public sealed record TaskOutcome(TaskId TaskId, string Task, string? Node, strin
 /// <summary>How one task of a deployment failed.</summary>
 /// <param name="Task">Its name, for example <c>shop_web.1</c>.</param>
 /// <param name="Node">Null if it never had one.</param>
-/// <param name="Reason">For people.</param>
+/// <param name="Reason">User-facing text.</param>
 public sealed record TaskFailure(TaskId TaskId, string Task, string? Node, TaskFailurePhase Phase, string Reason)
 {
     /// <summary>Null when it did not run, or still does.</summary>

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Deployments;
 
+/// <summary>The state of a deployment.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<DeploymentState>))]
 public enum DeploymentState
 {

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Deployments;
 
+/// <summary>The operation that started a deployment.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<DeploymentTrigger>))]
 public enum DeploymentTrigger
 {

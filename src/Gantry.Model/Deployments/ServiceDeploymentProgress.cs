@@ -3,7 +3,7 @@ namespace Gantry.Model.Deployments;
 /// <summary>The progress of one service within a deployment.</summary>
 /// <param name="Wanted">Tasks that must be in service (or complete) at the deployment's revision.</param>
 /// <param name="Done">How many of them are.</param>
-/// <param name="Blocked">What prevents progress, for people; null while it progresses.</param>
+/// <param name="Blocked">What prevents progress, for display; null while it progresses.</param>
 public sealed record ServiceDeploymentProgress(string Service, DeploymentState State, int Wanted, int Done, string? Blocked = null)
 {
     /// <summary>Tasks of earlier revisions that are still running.</summary>
@@ -15,6 +15,6 @@ public sealed record ServiceDeploymentProgress(string Service, DeploymentState S
     /// <summary>Tasks that failed since the deployment began.</summary>
     public int Failures { get; init; }
 
-    /// <summary>It is paused, or a canary that must be promoted: it goes on only when a user asks for it.</summary>
+    /// <summary>Whether the update is paused or awaits canary promotion, and needs a user action to continue.</summary>
     public bool NeedsUser { get; init; }
 }

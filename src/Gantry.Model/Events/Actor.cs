@@ -1,6 +1,6 @@
 namespace Gantry.Model.Events;
 
-/// <summary>Who changes something.</summary>
+/// <summary>The originator of a change.</summary>
 /// <param name="Address">As in <see cref="ClusterEvent"/>; null when it is not known.</param>
 public sealed record Actor(string Name, string? Address = null)
 {

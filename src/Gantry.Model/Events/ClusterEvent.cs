@@ -17,6 +17,6 @@ public sealed record ClusterEvent(DateTimeOffset At, string Type, string Message
     /// <summary>Who requested it; null when Gantry acted on its own.</summary>
     public string? Actor { get; init; }
 
-    /// <summary>From where they did, an IP address; <c>local</c> for the server's socket.</summary>
+    /// <summary>The IP address of the requester; <c>local</c> for the server's socket.</summary>
     public string? Address { get; init; }
 }

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ids;
 
+/// <summary>Identifies a session, token or access key.</summary>
 [JsonConverter(typeof(EntityIdJsonConverter<CredentialId>))]
 public readonly record struct CredentialId(RandomId Value) : IEntityId<CredentialId>
 {

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ids;
 
+/// <summary>Identifies a deployment.</summary>
 [JsonConverter(typeof(EntityIdJsonConverter<DeploymentId>))]
 public readonly record struct DeploymentId(RandomId Value) : IEntityId<DeploymentId>
 {

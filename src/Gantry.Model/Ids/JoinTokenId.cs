@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ids;
 
+/// <summary>Identifies a join token.</summary>
 [JsonConverter(typeof(EntityIdJsonConverter<JoinTokenId>))]
 public readonly record struct JoinTokenId(RandomId Value) : IEntityId<JoinTokenId>
 {

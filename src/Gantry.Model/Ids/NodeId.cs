@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ids;
 
+/// <summary>Identifies a node.</summary>
 [JsonConverter(typeof(EntityIdJsonConverter<NodeId>))]
 public readonly record struct NodeId(RandomId Value) : IEntityId<NodeId>
 {

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ids;
 
+/// <summary>Identifies a service.</summary>
 [JsonConverter(typeof(EntityIdJsonConverter<ServiceId>))]
 public readonly record struct ServiceId(RandomId Value) : IEntityId<ServiceId>
 {

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ids;
 
+/// <summary>Identifies a task.</summary>
 [JsonConverter(typeof(EntityIdJsonConverter<TaskId>))]
 public readonly record struct TaskId(RandomId Value) : IEntityId<TaskId>
 {

@@ -12,7 +12,7 @@ public sealed record IngressConfig(IReadOnlyList<IngressBackendService> Services
     /// <summary>The secrets with passwords that routes ask for.</summary>
     public IReadOnlyList<IngressBasicAuthSecret> Passwords { get; init => field = value ?? []; } = [];
 
-    /// <summary>Answers for ACME servers that check whether a host leads to this cluster.</summary>
+    /// <summary>Responses to the ACME challenges that validate a host.</summary>
     public IReadOnlyList<AcmeChallenge> Challenges { get; init => field = value ?? []; } = [];
 
     /// <summary>TCP ports that services publish themselves: the ingress leaves them alone.</summary>
@@ -21,7 +21,10 @@ public sealed record IngressConfig(IReadOnlyList<IngressBackendService> Services
     /// <summary>Set by the worker: the port for redirects to HTTPS. 0: there is none.</summary>
     public int HttpsPort { get; init; }
 
-    /// <summary>Set by the worker: addresses of proxies in front of the ingress, CIDR. Only they may say for whom they ask.</summary>
+    /// <summary>
+    /// Set by the worker: addresses of proxies in front of the ingress, CIDR. Only they may report the client's
+    /// address.
+    /// </summary>
     public IReadOnlyList<string> TrustedProxies { get; init => field = value ?? []; } = [];
 
     /// <summary>Set by the worker. Null: <see cref="IngressLimits.Default"/>.</summary>
@@ -49,31 +52,41 @@ public sealed record IngressBackendService(string Stack, string Service, IReadOn
     public int PortOf(string backend, IngressRoute route) => EarlierPorts?.GetValueOrDefault(KeyOf(backend, route), route.Port) ?? route.Port;
 }
 
-/// <param name="Version">Each renewal counts it up.</param>
-/// <param name="Hosts">The hosts of routes that show it.</param>
+/// <summary>A certificate in the ingress configuration.</summary>
+/// <param name="Version">Incremented at each renewal.</param>
+/// <param name="Hosts">The hosts of the routes that serve this certificate.</param>
 public sealed record IngressCertificate(string Name, int Version, IReadOnlyList<string> Hosts)
 {
-    /// <summary>Tells it from one that was removed and stored again, whose versions count from 1 too.</summary>
+    /// <summary>
+    /// Distinguishes this certificate from one that was removed and stored again, whose versions also start at 1.
+    /// </summary>
     public string? Fingerprint { get; init; }
 
-    /// <summary>The certificate, those between it and the root, and its private key, PEM. Null on the way from the manager: the worker asks for it.</summary>
+    /// <summary>
+    /// The certificate, its intermediates and its private key, in PEM format. Null in the manager's message: the worker
+    /// requests it separately.
+    /// </summary>
     public string? Pem { get; init; }
 }
 
+/// <summary>The secret version that holds the passwords for basic authentication.</summary>
 /// <param name="Secret">Full name.</param>
 public sealed record IngressBasicAuthSecret(string Secret, int Version)
 {
     /// <inheritdoc cref="IngressCertificate.Fingerprint"/>
     public string? Fingerprint { get; init; }
 
-    /// <summary>Lines as written by <c>htpasswd</c>. Null on the way from the manager: the worker asks for it.</summary>
+    /// <summary>
+    /// Lines as written by <c>htpasswd</c>. Null in the manager's message: the worker requests it separately.
+    /// </summary>
     public string? Text { get; init; }
 }
 
+/// <summary>A published port that is unavailable to the ingress.</summary>
 /// <param name="Service">Full name of the service that publishes the port.</param>
 public sealed record IngressPortConflict(int Port, string Service);
 
-/// <summary>What the ingress of a node says about itself, for the worker beside it.</summary>
+/// <summary>The status that a node's ingress reports to its worker.</summary>
 /// <param name="Config"><see cref="HashOf"/> the configuration in effect; empty: none yet.</param>
 /// <param name="Program"><see cref="ProgramOf"/> its executable.</param>
 public sealed record IngressStatus(string Config, string Program)
@@ -83,7 +96,7 @@ public sealed record IngressStatus(string Config, string Program)
     /// <param name="config">As sent.</param>
     public static string HashOf(ReadOnlySpan<byte> config) => Convert.ToHexStringLower(SHA256.HashData(config));
 
-    /// <summary>Tells one build of a program from another at the same path.</summary>
+    /// <summary>Distinguishes one build of a program from another at the same path.</summary>
     public static string ProgramOf(string path)
     {
         var file = new FileInfo(path);

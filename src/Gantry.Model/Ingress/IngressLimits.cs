@@ -1,8 +1,8 @@
 namespace Gantry.Model.Ingress;
 
-/// <summary>What the ingress of a node allows a client before its request has a route.</summary>
-/// <param name="MaxHeaderBytes">For the request line, and for all headers together.</param>
-/// <param name="HeaderTimeout">How long a client may take to send them.</param>
+/// <summary>The limits that the ingress applies before a request is matched to a route.</summary>
+/// <param name="MaxHeaderBytes">The size limit for the request line, and for all headers together.</param>
+/// <param name="HeaderTimeout">How long a client may take to send the request headers.</param>
 /// <param name="KeepAliveTimeout">How long a connection may be idle between two requests.</param>
 public sealed record IngressLimits(int MaxHeaderBytes, TimeSpan HeaderTimeout, TimeSpan KeepAliveTimeout)
 {

@@ -30,9 +30,7 @@ public sealed record IngressRoute(int Port)
     /// <summary>Applied to the path after <see cref="StripsPrefix"/>.</summary>
     public PathRewriteRule? Replace { get; init; }
 
-    /// <summary>
-    /// Where clients are sent instead of an answer. Without a path, that of the request is kept.
-    /// </summary>
+    /// <summary>The redirect target. If it has no path, the request's path is kept.</summary>
     public string? RedirectTo { get; init; }
 
     /// <summary>The redirect may be remembered by clients.</summary>
@@ -68,7 +66,7 @@ public sealed record IngressRoute(int Port)
     /// <summary>0: no limit.</summary>
     public long MaxBodyBytes { get; init; }
 
-    /// <summary>Clients stay with the task that answered first, by a cookie.</summary>
+    /// <summary>Whether a cookie keeps each client on the task that first served it.</summary>
     public bool IsSticky { get; init; }
 
     public LoadBalancingPolicy Policy { get; init; }
@@ -79,16 +77,21 @@ public sealed record IngressRoute(int Port)
     /// <summary>How long a task may take to begin its answer; 0: as long as the client waits.</summary>
     public TimeSpan ResponseTimeout { get; init; }
 
-    /// <summary>How long a request or stream may be silent; 0: as long as both sides keep it open.</summary>
+    /// <summary>How long a request or stream may be idle; 0: as long as both sides keep it open.</summary>
     public TimeSpan IdleTimeout { get; init; }
 
-    /// <summary>Tasks speak HTTP/2 without TLS. gRPC requests are sent so in any case.</summary>
+    /// <summary>Whether the tasks use HTTP/2 without TLS. gRPC requests always use it.</summary>
     public bool IsH2c { get; init; }
 
-    /// <summary>What clients get to read instead of an answer, with status 503. Null: no maintenance.</summary>
+    /// <summary>
+    /// The maintenance message that clients receive with status 503; null if the route is not in maintenance.
+    /// </summary>
     public string? Maintenance { get; init; }
 
-    /// <summary>What no other route of the stack may claim: <c>app.example.com/api</c>, or <c>*/</c> for every host.</summary>
+    /// <summary>
+    /// The hosts and paths that no other route of the stack may claim: <c>app.example.com/api</c>, or <c>*/</c> for
+    /// every host.
+    /// </summary>
     public IEnumerable<string> Claims =>
         from host in Hosts.DefaultIfEmpty("*")
         from path in Paths.DefaultIfEmpty("/")
@@ -101,12 +104,16 @@ public sealed record IngressRoute(int Port)
     public bool RestrictsAccess() => BasicAuth is not null || ForwardAuth is not null || Allow.Count + Deny.Count > 0;
 }
 
+/// <summary>A pattern and replacement for rewriting request paths.</summary>
 /// <param name="Pattern">A regular expression, for the path.</param>
 /// <param name="With">May use groups of the pattern: <c>/$1</c>.</param>
 public sealed record PathRewriteRule(string Pattern, string With);
 
-/// <summary>A request that every ingress sends to every task of a route. A task that answers 400 or more, or not in time, gets no others.</summary>
-/// <param name="Interval">Between two requests, and how long one may take.</param>
+/// <summary>
+/// A request that each ingress sends to each task of a route. A task that returns status 400 or above, or times out,
+/// receives no traffic.
+/// </summary>
+/// <param name="Interval">The time between checks, which is also their timeout.</param>
 public sealed record IngressHealthCheck(string Path, TimeSpan Interval)
 {
     public static readonly IngressHealthCheck Default = new("/", TimeSpan.FromSeconds(10));

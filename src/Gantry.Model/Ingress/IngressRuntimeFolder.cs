@@ -1,16 +1,20 @@
 namespace Gantry.Model.Ingress;
 
-/// <summary>The files through which a worker and the ingress of its node meet. In memory, because there are private keys among them.</summary>
+/// <summary>
+/// The files that a worker shares with its node's ingress. Kept in memory, because they include private keys.
+/// </summary>
 /// <param name="Path">Short: the paths of sockets may have 107 bytes.</param>
 public sealed record IngressRuntimeFolder(string Path)
 {
-    /// <summary>Held by the keeper as long as it runs.</summary>
+    /// <summary>The lock file, held while the ingress supervisor runs.</summary>
     public string Lock => System.IO.Path.Combine(Path, "lock");
 
-    /// <summary>The keeper's process id. Not in the locked file, which nobody else can read.</summary>
+    /// <summary>
+    /// The file with the supervisor's process ID. It is separate from the lock file, which other processes cannot read.
+    /// </summary>
     public string ProcessId => System.IO.Path.Combine(Path, "pid");
 
-    /// <summary>A link to the program that the keeper starts.</summary>
+    /// <summary>A link to the program that the supervisor starts.</summary>
     public string Program => System.IO.Path.Combine(Path, "gantry");
 
     /// <summary>The last configuration, for the next process.</summary>
@@ -19,13 +23,13 @@ public sealed record IngressRuntimeFolder(string Path)
     /// <summary>A link to the socket of the newest process.</summary>
     public string Control => System.IO.Path.Combine(Path, "control");
 
-    /// <summary>The addresses on which it cannot listen, one a line.</summary>
+    /// <summary>The addresses that the ingress cannot bind, one per line.</summary>
     public string Unavailable => System.IO.Path.Combine(Path, "unavailable");
 
-    /// <summary>The addresses that the keeper was started with.</summary>
+    /// <summary>The addresses that the supervisor was started with.</summary>
     public string Addresses => System.IO.Path.Combine(Path, "addresses");
 
-    /// <summary>The ports that it must leave to services, one a line.</summary>
+    /// <summary>The ports that the ingress must leave to services, one per line.</summary>
     public string Yielded => System.IO.Path.Combine(Path, "yielded");
 
     /// <summary>Locked by the process that has the UDP port.</summary>
@@ -33,7 +37,7 @@ public sealed record IngressRuntimeFolder(string Path)
 
     public string SocketOf(int process) => System.IO.Path.Combine(Path, $"control.{process}");
 
-    /// <summary>Whether a keeper runs.</summary>
+    /// <summary>Whether an ingress supervisor is running.</summary>
     public bool IsKept
     {
         get
@@ -54,10 +58,10 @@ public sealed record IngressRuntimeFolder(string Path)
         }
     }
 
-    /// <summary>The process id of the keeper; null if none runs.</summary>
+    /// <summary>The process id of the supervisor; null if none runs.</summary>
     public int? Keeper => IsKept && int.TryParse(File.ReadAllText(ProcessId), out var id) ? id : null;
 
-    /// <summary>Points a link to another target. Whoever opens it finds the old one or the new one.</summary>
+    /// <summary>Atomically points a link to another target.</summary>
     public static void Link(string link, string target)
     {
         var draft = $"{link}.{Environment.ProcessId}.new";

@@ -6,7 +6,7 @@ public static class IngressTlsKeywords
     /// <summary>By ACME, such as Let's Encrypt.</summary>
     public const string Auto = "auto";
 
-    /// <summary>By the cluster itself: browsers must be told to trust it.</summary>
+    /// <summary>Issued by the cluster's own CA, which browsers must be configured to trust.</summary>
     public const string Internal = "internal";
 
     public const string Off = "off";

@@ -17,7 +17,7 @@ public enum LoadBalancingPolicy
 
     Random,
 
-    /// <summary>Of two random ones that with fewer open requests.</summary>
+    /// <summary>Picks two tasks at random and uses the one with fewer open requests.</summary>
     PowerOfTwo,
 
     /// <summary>Always the same one for a client address, as long as the tasks stay the same.</summary>

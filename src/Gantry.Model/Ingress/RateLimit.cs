@@ -1,4 +1,4 @@
 namespace Gantry.Model.Ingress;
 
-/// <summary>For each client address.</summary>
+/// <summary>A request rate limit per client address.</summary>
 public sealed record RateLimit(int Requests, TimeSpan Per);

@@ -1,6 +1,8 @@
 namespace Gantry.Model.Ingress;
 
-/// <summary>What one service has answered through one ingress since its process started.</summary>
+/// <summary>The traffic of one service through one ingress since the ingress process started.</summary>
 /// <param name="Service">Full name.</param>
-/// <param name="Failures">Answers with a status of 500 or more, of the tasks or of the ingress itself.</param>
+/// <param name="Failures">
+/// The number of responses with status 500 or above, from tasks or from the ingress itself.
+/// </param>
 public sealed record ServiceIngressTraffic(string Service, long Requests, long Failures, double Seconds);

@@ -15,7 +15,9 @@ public sealed class CronSchedule
     // minute through a year in which no manager ran.
     private static readonly TimeSpan[] Windows = [TimeSpan.FromMinutes(2), TimeSpan.FromHours(1), TimeSpan.FromDays(1), TimeSpan.FromDays(32), TimeSpan.FromDays(800)];
 
-    /// <summary>Of a job that runs more often, nobody misses or counts a run.</summary>
+    /// <summary>
+    /// Jobs with more runs than this are not reported: a single missed or extra run does not matter for them.
+    /// </summary>
     private const int MostTold = 8;
 
     private readonly CronExpression _expression;
@@ -58,10 +60,10 @@ public sealed class CronSchedule
     }
 
     /// <summary>
-    /// The runs around the next time that the clocks change, if it is at most two weeks away and they are others than the schedule
-    /// says.
+    /// The runs around the next time that the clocks change, if it is at most two weeks away and they differ from the
+    /// schedule.
     /// </summary>
-    /// <returns>Empty when there is nothing to tell.</returns>
+    /// <returns>Empty if no run is affected.</returns>
     public IReadOnlyList<DateTimeOffset> RunsAtClockChange(DateTimeOffset now)
     {
         if (ChangeAfter(now) is not { } change)
@@ -75,7 +77,7 @@ public sealed class CronSchedule
         return runs.Count > MostTold || runs.Select(r => r.TimeOfDay).SequenceEqual(scheduled.Select(r => r.TimeOfDay)) ? [] : runs;
     }
 
-    /// <returns>The minute from which on the zone has another offset; null if it is more than two weeks away.</returns>
+    /// <returns>The minute at which the zone's offset changes; null if that is more than two weeks away.</returns>
     private DateTimeOffset? ChangeAfter(DateTimeOffset now)
     {
         var offset = _zone.GetUtcOffset(now);

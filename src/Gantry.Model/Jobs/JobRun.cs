@@ -26,7 +26,7 @@ public sealed record JobRun(
 
     public DateTimeOffset? FinishedAt { get; init; }
 
-    /// <summary>What it waits for, or why it did not succeed, for people. Null when there is nothing to say.</summary>
+    /// <summary>Why the run is waiting or did not succeed; null if neither applies.</summary>
     public string? Reason { get; init; }
 
     /// <summary>Slots that must complete; 0 until it has started.</summary>

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Jobs;
 
+/// <summary>The state of a job run.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<JobRunState>))]
 public enum JobRunState
 {

@@ -9,7 +9,7 @@ namespace Gantry.Model.Networks;
 public sealed record ContainerPort(int Port, string Protocol, string? Name = null)
 {
     /// <summary>Reads <c>PORT[-PORT][/PROTOCOL]</c>, as in <c>expose</c>.</summary>
-    /// <returns>Null for a range: it says where a container may listen, not where it does.</returns>
+    /// <returns>Null for a range, which only specifies where a container may listen.</returns>
     public static ContainerPort? Exposed(string text)
     {
         var parts = text.Split('/');

@@ -12,7 +12,7 @@ public sealed record Network(string? Stack, NetworkSpec Spec, IReadOnlyDictionar
     public bool IsRemoved { get; init; }
 
     /// <summary>
-    /// Why a node cannot get a subnet, or a replacement for one that it cannot use, for people. Written only by
+    /// Why a node cannot get a subnet, or a replacement for one that it cannot use, for display. Written only by
     /// Allocate.
     /// </summary>
     public IReadOnlyDictionary<NodeId, string> Problems { get; init => field = value ?? ReadOnlyDictionary<NodeId, string>.Empty; } = ReadOnlyDictionary<NodeId, string>.Empty;

@@ -70,7 +70,7 @@ public static class NetworkSubnetCalculator
             yield return RangeAt(range.AddressAt(first), hostBits);
     }
 
-    /// <returns>What is left of the range without some addresses, in order.</returns>
+    /// <returns>The remainder of the range after removing some addresses, in order.</returns>
     public static IEnumerable<IPNetwork> Without(this IPNetwork range, IEnumerable<IPAddress> addresses)
     {
         var inside = addresses.Where(range.Contains).ToList();

@@ -1,6 +1,6 @@
 namespace Gantry.Model.Networks;
 
-/// <summary>What the network of a node looks like to its worker, read from the kernel and the engine at this moment.</summary>
+/// <summary>The current network state of a node, which its worker reads from the kernel and the engine.</summary>
 /// <param name="Peers">The other nodes of the mesh.</param>
 /// <param name="Services">The services on the node's networks.</param>
 /// <param name="Containers">The node's own running containers.</param>
@@ -8,16 +8,19 @@ public sealed record NodeNetworkStatus(IReadOnlyList<MeshPeer> Peers, IReadOnlyL
 {
     public string Node { get; init => field = value ?? ""; } = "";
 
-    /// <summary>Why the node cannot reach others or publish ports, for people; null if it can.</summary>
+    /// <summary>Why the node cannot reach others or publish ports, for display; null if it can.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>Where the node's ingress leads requests; empty if it runs none.</summary>
+    /// <summary>The backends of the node's ingress; empty if the node runs no ingress.</summary>
     public IReadOnlyList<IngressBackendStatus> Ingress { get; init => field = value ?? []; } = [];
 
-    /// <summary>Why requests do not reach the ingress, or not as its routes say, for people; null if they do.</summary>
+    /// <summary>
+    /// Why requests do not reach the ingress or are not routed as configured; null if there is no problem.
+    /// </summary>
     public string? IngressProblem { get; init; }
 }
 
+/// <summary>The backends that an ingress uses for one service.</summary>
 /// <param name="Service">Full name.</param>
 /// <param name="Backends">One address for each task, without a port.</param>
 public sealed record IngressBackendStatus(string Service, IReadOnlyList<string> Backends);
@@ -29,11 +32,11 @@ public sealed record IngressBackendStatus(string Service, IReadOnlyList<string> 
 /// <param name="Mtu">The largest packet in bytes.</param>
 public sealed record MeshPeer(string Node, string? Endpoint, DateTimeOffset? LastHandshake, long ReceivedBytes, long SentBytes, double? RoundTripMilliseconds, int Mtu);
 
-/// <summary>Where a node leads clients of a service on a network.</summary>
+/// <summary>Where a node routes clients of a service on a network.</summary>
 /// <param name="Service">Full name.</param>
 /// <param name="Names">Addresses of replicas that DNS answers with.</param>
 /// <param name="VirtualAddress">Null if the service has none there.</param>
-/// <param name="Targets">Where the kernel leads connections to the virtual address.</param>
+/// <param name="Targets">Where the kernel routes connections to the virtual address.</param>
 public sealed record ServiceEndpointStatus(string Network, string Service, IReadOnlyList<string> Names, string? VirtualAddress, IReadOnlyList<string> Targets)
 {
     /// <summary>The service's complete name in DNS, for example <c>web.shop.gantry.internal</c>.</summary>
@@ -45,8 +48,10 @@ public sealed record ServiceEndpointStatus(string Network, string Service, IRead
     public IReadOnlyList<ContainerPort> Ports { get; init => field = value ?? []; } = [];
 }
 
+/// <summary>A DNS name and an address that it resolves to.</summary>
 /// <param name="Name">Complete name in DNS.</param>
 public sealed record DnsAddressRecord(string Name, string Address);
 
+/// <summary>The address of a task's container on one network.</summary>
 /// <param name="Task">For example <c>shop_web.1</c>.</param>
 public sealed record ContainerAddress(string Task, string Network, string Address);

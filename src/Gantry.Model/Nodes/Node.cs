@@ -59,7 +59,7 @@ public sealed record Node(
     /// <summary>Null: it cannot encrypt traffic to other nodes, because WireGuard is missing or its worker is too old.</summary>
     public WireGuardIdentity? Mesh { get; init; }
 
-    /// <summary>When its worker last repaired packet rules that somebody else had changed. Null: never.</summary>
+    /// <summary>When its worker last repaired packet rules that another process had changed. Null: never.</summary>
     public DateTimeOffset? RulesRepairedAt { get; init; }
 
     public DateTimeOffset? StateSince { get; init; }
@@ -97,7 +97,7 @@ public sealed record Node(
     /// <summary>The disk of its engine is too full for another image.</summary>
     public bool IsDiskFull { get; init; }
 
-    /// <summary>Why it is not ready, for people.</summary>
+    /// <summary>Why it is not ready, for display.</summary>
     public string? Problem { get; init; }
 
     /// <summary>It is reachable and not flapping.</summary>
@@ -106,7 +106,9 @@ public sealed record Node(
     public bool TakesTasks => IsSteady && Availability == NodeAvailability.Active;
 }
 
-/// <summary>What others need to exchange WireGuard packets with a node. The private key never leaves it.</summary>
+/// <summary>
+/// The information that peers need to exchange WireGuard packets with a node. The private key never leaves it.
+/// </summary>
 /// <param name="PublicKey">Base64.</param>
 /// <param name="Port">UDP.</param>
 public sealed record WireGuardIdentity(string PublicKey, int Port);

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Nodes;
 
+/// <summary>Whether a node accepts new tasks and keeps its current ones.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<NodeAvailability>))]
 public enum NodeAvailability
 {

@@ -13,7 +13,7 @@ public sealed record NodeImage(string Id, long Bytes)
     /// <summary><c>name@sha256:…</c>; empty if it was built or loaded there and comes from no registry.</summary>
     public IReadOnlyList<string> Digests { get; init => field = value ?? []; } = [];
 
-    /// <summary>What identifies it exactly: its digest in a registry, or else its id.</summary>
+    /// <summary>The image's exact identity: its registry digest, or else its ID.</summary>
     public string Identity => Digests is [var digest, ..] ? digest : Id;
 
     /// <summary>Whether the engine would find this image by the name or id.</summary>

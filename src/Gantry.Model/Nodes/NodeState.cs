@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Nodes;
 
+/// <summary>The state of a node as the manager observes it.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<NodeState>))]
 public enum NodeState
 {

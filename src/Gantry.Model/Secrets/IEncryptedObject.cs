@@ -16,6 +16,6 @@ public interface IEncryptedObject
     bool IsNeededByTasks => true;
 
     /// <summary>Returns the object with the same value under another key.</summary>
-    /// <param name="fingerprint">Of the value under that key, for objects that keep one.</param>
+    /// <param name="fingerprint">The fingerprint of the value under that key, for objects that keep one.</param>
     IEncryptedObject WithCiphertext(byte[] ciphertext, string fingerprint);
 }

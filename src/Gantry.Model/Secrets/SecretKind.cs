@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Secrets;
 
+/// <summary>Distinguishes secrets from configs.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<SecretKind>))]
 public enum SecretKind
 {

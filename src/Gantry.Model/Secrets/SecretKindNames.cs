@@ -1,7 +1,8 @@
 namespace Gantry.Model.Secrets;
 
+/// <summary>Provides the display names of secret kinds.</summary>
 public static class SecretKindNames
 {
-    /// <summary>The word for people: <c>secret</c> or <c>config</c>.</summary>
+    /// <summary>The word for display: <c>secret</c> or <c>config</c>.</summary>
     public static string Of(SecretKind kind) => kind switch { SecretKind.Config => "config", SecretKind.Certificate => "certificate", SecretKind.Secret or SecretKind.Unrecognized or _ => "secret" };
 }

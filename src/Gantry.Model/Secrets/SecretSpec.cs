@@ -19,7 +19,7 @@ public sealed record SecretSpec(string Name, bool External = false)
     /// <summary>Name of the Docker plug-in that has the value.</summary>
     public string? Driver { get; init; }
 
-    /// <summary>For <see cref="Driver"/>. Null: none.</summary>
+    /// <summary>The options for <see cref="Driver"/>. Null: none.</summary>
     public IReadOnlyDictionary<string, string>? DriverOptions { get; init; }
 
     /// <summary>Expands templates in the value for each task: <c>golang</c>. Null leaves the value unchanged.</summary>

@@ -3,8 +3,8 @@ using System.Collections.ObjectModel;
 namespace Gantry.Model.Secrets;
 
 /// <summary>
-/// One version of a secret or config, with its encrypted value. Its value never changes: a new value is a new version, and
-/// services go on with the old one until they are updated.
+/// One version of a secret or config, with its encrypted value. Its value never changes: a new value is a new version,
+/// and services keep the old one until they are updated.
 /// </summary>
 /// <param name="Sealed">The encrypted value.</param>
 /// <param name="Fingerprint">Equal for equal values. Keyed, so that a value cannot be guessed from it.</param>

@@ -21,9 +21,11 @@ public sealed record BlockIoTuning
     public IReadOnlyList<BlockIoRateLimit> WriteOperations { get; init => field = value ?? []; } = [];
 }
 
+/// <summary>A block I/O rate limit for one device.</summary>
 /// <param name="Path">Path of the device on the node.</param>
 /// <param name="PerSecond">Bytes or operations.</param>
 public sealed record BlockIoRateLimit(string Path, long PerSecond);
 
+/// <summary>The relative block I/O weight for one device.</summary>
 /// <param name="Path">Path of the device on the node.</param>
 public sealed record BlockIoWeight(string Path, int Weight);

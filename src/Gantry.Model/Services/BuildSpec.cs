@@ -20,7 +20,7 @@ public sealed record BuildSpec(string Context)
     /// <summary>The Dockerfile's text, instead of a file.</summary>
     public string? DockerfileInline { get; init; }
 
-    /// <summary>Null values: taken from the environment of whoever builds.</summary>
+    /// <summary>The build arguments. Null values are taken from the builder's environment.</summary>
     public IReadOnlyDictionary<string, string?> Args { get; init => field = value ?? ReadOnlyDictionary<string, string?>.Empty; } = ReadOnlyDictionary<string, string?>.Empty;
 
     /// <summary>The stage to stop at. Null is the last.</summary>

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
+/// <summary>The state that a dependency must reach before the dependent service starts.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<DependencyCondition>))]
 public enum DependencyCondition
 {

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
+/// <summary>How a probe checks a container.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<HealthProbeType>))]
 public enum HealthProbeType
 {

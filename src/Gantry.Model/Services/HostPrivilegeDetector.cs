@@ -4,8 +4,8 @@ using Gantry.Model.Volumes;
 namespace Gantry.Model.Services;
 
 /// <summary>
-/// Finds what gives a container access to the node itself: whoever decides what runs in it can become root on the node. The manager
-/// asks before it deploys one, and the worker before it creates one. Pure.
+/// Finds settings that give a container access to its node, so that its code can become root there. The manager checks
+/// them before a deploy, and the worker before it creates the container. Pure.
 /// </summary>
 public static class HostPrivilegeDetector
 {
@@ -42,7 +42,7 @@ public static class HostPrivilegeDetector
         .. container.Devices?.CgroupRules.Select(r => Privilege.Of("device_cgroup_rules", r)) ?? [],
         .. container.Devices?.Requests.Select(r => Privilege.Of($"devices: of driver {r.Driver ?? "any"}", "devices.driver", r.Driver ?? "any")) ?? [],
 
-        // A plug-in hands out whatever it is asked for, with the node's credentials.
+        // A plug-in returns any requested secret, using the node's credentials.
         .. container.Secrets.Select(s => s.Driver?.Name).OfType<string>().Distinct().Select(driver => Privilege.Of($"secrets: of driver {driver}", "secrets.driver", driver)),
     ];
 
@@ -62,7 +62,7 @@ public static class HostPrivilegeDetector
             yield return Privilege.Of("pre_stop.privileged", "true");
     }
 
-    // What `service:` joins is in the same stack, and has its own lines.
+    // The target of `service:` is in the same stack and is reported separately.
     private static IEnumerable<Privilege> OfNamespaces(LinuxNamespaces? namespaces) =>
         new[]
         {

@@ -4,7 +4,9 @@ namespace Gantry.Model.Services;
 /// A step of <c>pre_start</c>: a container that runs to its end before a task's container starts, with the mounts, networks and
 /// environment of that task. source: docker/compose pkg/compose/pre_start.go
 /// </summary>
-/// <param name="Process">What runs in it. Without a command, user or working directory, those of the image apply.</param>
+/// <param name="Process">
+/// The process to run. Without a command, user or working directory, those of the image apply.
+/// </param>
 public sealed record InitContainer(LifecycleHook Process)
 {
     /// <summary>Null: the image of the task.</summary>

@@ -18,6 +18,6 @@ public sealed record JobPolicy
     public TimeSpan? Deadline { get; init; }
 }
 
-/// <summary>The schedule of a service from the moment on at which a manager first saw it.</summary>
+/// <summary>A service's schedule, as of when a manager first observed it.</summary>
 /// <param name="AfterRun">The newest run at that moment: later ones belong to this schedule.</param>
 public sealed record ObservedCronSchedule(string Schedule, string? TimeZone, DateTimeOffset At, int AfterRun = 0);

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
+/// <summary>The kind of storage that a mount provides.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<MountType>))]
 public enum MountType
 {

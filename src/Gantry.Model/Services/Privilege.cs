@@ -4,10 +4,13 @@ using System.Text;
 namespace Gantry.Model.Services;
 
 /// <summary>A setting that needs the role operator, or an allow rule of the user or of one of their groups.</summary>
-/// <param name="Description">For people, such as <c>pid: host</c>. Stored in <see cref="Stacks.Stack.GrantedAccess"/>, so it must stay the same in later versions.</param>
+/// <param name="Description">
+/// User-facing text, such as <c>pid: host</c>. Stored in <see cref="Stacks.Stack.GrantedAccess"/>, so it must stay the
+/// same in later versions.
+/// </param>
 /// <param name="Rule">
-/// <c>FIELD=VALUE</c>, such as <c>pid=host</c>. Rules have no wildcards: whoever may mount everything below a folder can put a link
-/// to <c>/</c> there.
+/// <c>FIELD=VALUE</c>, such as <c>pid=host</c>. Rules have no wildcards: a user who may mount everything below a folder
+/// can put a link to <c>/</c> there.
 /// </param>
 public sealed record Privilege(string Description, string Rule)
 {
@@ -27,11 +30,11 @@ public sealed record Privilege(string Description, string Rule)
     public static Privilege Of(string description, string field, string value) =>
         new(description, $"{field}={(value.Length <= LongestValue ? value : $"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)))}")}");
 
-    /// <summary>The descriptions in one line, for people.</summary>
+    /// <summary>The descriptions in one line, for display.</summary>
     public static string Text(IEnumerable<Privilege> privileges) =>
         string.Join("; ", privileges.Select(p => p.Description.Length <= LongestShown ? p.Description : p.Description[..LongestShown] + "…").Distinct());
 
-    /// <returns>Why a rule could never allow anything, for people; null if it can.</returns>
+    /// <returns>Why a rule could never allow anything, for display; null if it can.</returns>
     public static string? ProblemOf(string rule) => rule.Split('=', 2) switch
     {
         not [_, { Length: > 0 and <= LongestValue }] => $"'{rule}' is not a rule: write FIELD=VALUE as a refused deploy shows it, for example cap_add=NET_ADMIN.",
@@ -41,7 +44,7 @@ public sealed record Privilege(string Description, string Rule)
         _ => null,
     };
 
-    /// <summary>Whoever may write to a path may also mount it read-only.</summary>
+    /// <summary>A rule that allows writing to a path also allows mounting it read-only.</summary>
     public bool IsAllowedBy(IReadOnlyList<string> rules) =>
         rules.Contains(Rule) || (Rule.StartsWith("volumes=", StringComparison.Ordinal) && Rule.EndsWith(":ro", StringComparison.Ordinal) && rules.Contains($"{Rule[..^2]}rw"));
 

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
+/// <summary>Whether a port is published for the whole service or by each task on its node.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<PublishMode>))]
 public enum PublishMode
 {

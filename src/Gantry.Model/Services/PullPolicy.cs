@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
+/// <summary>When a node pulls an image.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<PullPolicy>))]
 public enum PullPolicy
 {

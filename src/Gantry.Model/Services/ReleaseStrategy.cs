@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
+/// <summary>How a new version of a service replaces the old one.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<ReleaseStrategy>))]
 public enum ReleaseStrategy
 {

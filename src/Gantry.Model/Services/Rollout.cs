@@ -1,14 +1,19 @@
 namespace Gantry.Model.Services;
 
-/// <summary>The progress of a service's update, from the first old task that it replaces until the last new one has proved itself.</summary>
+/// <summary>
+/// The progress of a service's update, from the first old task that it replaces until the last new one is stable.
+/// </summary>
 /// <param name="ToRevision">The revision that the tasks are updated to; a later revision begins another rollout.</param>
 /// <param name="FromRevision">The revision of most tasks when it began.</param>
 public sealed record Rollout(int FromRevision, int ToRevision, DateTimeOffset StartedAt)
 {
-    /// <summary>Since when nothing but its own tasks holds the update up: the progress deadline counts from here. Null: it is paused, or waits for another service.</summary>
+    /// <summary>
+    /// The time since which the update has waited only for its own tasks: the progress deadline counts from here. Null:
+    /// it is paused, or waits for another service.
+    /// </summary>
     public DateTimeOffset? ProgressAt { get; init; }
 
-    /// <summary>It returns to a version that has worked.</summary>
+    /// <summary>Whether the rollout restores a previously working version.</summary>
     public bool IsRollback { get; init; }
 
     /// <summary>A user has paused it: no further task is replaced.</summary>

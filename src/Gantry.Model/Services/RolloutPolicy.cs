@@ -3,7 +3,10 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
-/// <summary>How a new version goes into service, beyond what compose's <c>update_config</c> can say (<c>x-gantry.release</c>).</summary>
+/// <summary>
+/// How a new version goes into service, beyond what compose's <c>update_config</c> can express
+/// (<c>x-gantry.release</c>).
+/// </summary>
 public sealed record RolloutPolicy
 {
     public static readonly RolloutPolicy Default = new();
@@ -13,16 +16,24 @@ public sealed record RolloutPolicy
     /// <summary>Canary only: how far the update goes before it waits; after the last one it completes.</summary>
     public IReadOnlyList<CanaryStep> Steps { get; init => field = value ?? []; } = [];
 
-    /// <summary>How long a stopping task may go on serving the connections that are open to it; 0 stops it at once. Null: 5 s.</summary>
+    /// <summary>
+    /// How long a stopping task may continue serving the connections that are open to it; 0 stops it at once. Null: 5
+    /// s.
+    /// </summary>
     public TimeSpan? Drain { get; init; }
 
-    /// <summary>Blue-green only: how long the old tasks keep running after the switch, so that a return needs no start.</summary>
+    /// <summary>
+    /// Blue-green only: how long the old tasks keep running after the switch, so that a rollback need not start them
+    /// again.
+    /// </summary>
     public TimeSpan KeepOld { get; init; }
 
     /// <summary>An update that brings no further task into service for this long has failed. Null: 10 minutes.</summary>
     public TimeSpan? ProgressDeadline { get; init; }
 
-    /// <summary>What goes back when the update of this service, or its <c>pre_deploy</c> command, fails.</summary>
+    /// <summary>
+    /// The scope of the rollback when the update of this service, or its <c>pre_deploy</c> command, fails.
+    /// </summary>
     public RollbackScope Rollback { get; init; }
 
     public TimeSpan EffectiveDrain => Drain ?? TimeSpan.FromSeconds(5);
@@ -36,7 +47,7 @@ public sealed record RolloutPolicy
     public override int GetHashCode() => HashCode.Combine(Strategy, Drain, KeepOld, ProgressDeadline, Steps.Count);
 }
 
-/// <summary>What a failed update takes back (<c>x-gantry.release.rollback</c>).</summary>
+/// <summary>The scope of the rollback after a failed update (<c>x-gantry.release.rollback</c>).</summary>
 [JsonConverter(typeof(TolerantEnumConverter<RollbackScope>))]
 public enum RollbackScope
 {
@@ -49,6 +60,7 @@ public enum RollbackScope
     Service,
 }
 
+/// <summary>One step of a canary release.</summary>
 /// <param name="Percent">1 to 100: the share of tasks that run the new version, at least one.</param>
 /// <param name="Pause">How long to wait before the next step. Null: until a user promotes the update.</param>
 public sealed record CanaryStep(int Percent, TimeSpan? Pause = null);

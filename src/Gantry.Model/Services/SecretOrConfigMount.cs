@@ -29,6 +29,8 @@ public sealed record SecretOrConfigMount(string Source, string Target)
     public int? Mode { get; init; }
 }
 
-/// <summary>A secret provider plug-in of the Docker Engine, and what it is told besides the task.</summary>
+/// <summary>
+/// A secret provider plug-in of the Docker Engine, and the parameters that it receives in addition to the task.
+/// </summary>
 /// <param name="SecretLabels">The secret's labels and its <c>driver_opts</c>: the plug-in protocol has no field for options.</param>
 public sealed record SecretDriver(string Name, IReadOnlyDictionary<string, string> SecretLabels, IReadOnlyDictionary<string, string> ServiceLabels);

@@ -30,7 +30,7 @@ public sealed record Service(
     /// <summary>The revision whose update was stopped because a slot failed; the tasks of the previous revision keep running.</summary>
     public int? HaltedRevision { get; init; }
 
-    /// <summary>Why the update was stopped, for people.</summary>
+    /// <summary>Why the update was stopped, for display.</summary>
     public string? HaltReason { get; init; }
 
     /// <summary>The update that is under way; null while all tasks are of the current revision.</summary>
@@ -79,7 +79,7 @@ public sealed record Service(
     public IReadOnlyDictionary<string, int> ChosenPorts { get; init => field = value ?? ReadOnlyDictionary<string, int>.Empty; } = ReadOnlyDictionary<string, int>.Empty;
 
     /// <summary>
-    /// Why no port could be chosen for a published port without a number, for people: no task starts until then. Null
+    /// Why no port could be chosen for a published port without a number, for display: no task starts until then. Null
     /// when there is no problem.
     /// </summary>
     public string? PortProblem { get; init; }
@@ -108,14 +108,18 @@ public sealed record Service(
 
     public RolloutPolicy Release => Spec.Release ?? RolloutPolicy.Default;
 
-    /// <summary>What follows when more tasks of an update fail than allowed: by default the version from before is restored; a rollback pauses.</summary>
+    /// <summary>
+    /// The action to take when more tasks of an update fail than allowed: by default the version from before is
+    /// restored; a rollback pauses.
+    /// </summary>
     public UpdateFailureAction FailureAction => UpdatePolicy.FailureAction ?? (IsRollingBack ? UpdateFailureAction.Pause : UpdateFailureAction.Rollback);
 
     public bool IsRollingBack => Rollback?.ToRevision == Revision;
 
     /// <summary>
-    /// What must be there before its tasks start. The version that is restored has worked before; what the failed one needed must
-    /// not hold it up. After the rollback of one service, the jobs of the stack are still those of the failed version.
+    /// The dependencies that must be met before tasks start. A restored version has worked before, so dependencies of
+    /// the failed version must not block it. After the rollback of one service, the stack's jobs still belong to the
+    /// failed version.
     /// </summary>
     public IEnumerable<Dependency> StartDependencies => Rollback switch
     {
@@ -175,18 +179,23 @@ public sealed record Service(
 
 /// <summary>The service has returned to the revision from before, because an update failed or a user asked for it.</summary>
 /// <param name="ToRevision">The restored revision.</param>
-/// <param name="Reason">Why the update failed, for people.</param>
+/// <param name="Reason">Why the update failed, for display.</param>
 public sealed record RecordedRollback(int ToRevision, string Reason, DateTimeOffset At)
 {
     /// <summary>A user asked for it: no update has failed.</summary>
     public bool IsRequested { get; init; }
 
-    /// <summary>The whole stack has gone back, so the jobs that the service depends on are of the same version.</summary>
+    /// <summary>
+    /// The whole stack was rolled back, so the jobs that the service depends on are of the same version.
+    /// </summary>
     public bool IsOfStack { get; init; }
 
     /// <summary>The restored version starts only after its one-time jobs have run again.</summary>
     public bool AwaitsJobs { get; init; }
 
-    /// <summary>The service or job whose failure took this one back. Null: it failed itself, or a user asked.</summary>
+    /// <summary>
+    /// The service or job whose failure caused this rollback. Null if the service itself failed, or a user requested
+    /// it.
+    /// </summary>
     public string? CausedBy { get; init; }
 }

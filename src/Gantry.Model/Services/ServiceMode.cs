@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
+/// <summary>How many tasks a service runs, and whether they run to completion.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<ServiceMode>))]
 public enum ServiceMode
 {

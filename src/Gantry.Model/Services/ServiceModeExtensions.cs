@@ -1,5 +1,6 @@
 namespace Gantry.Model.Services;
 
+/// <summary>Classifies service modes.</summary>
 public static class ServiceModeExtensions
 {
     extension(ServiceMode mode)

@@ -9,7 +9,10 @@ namespace Gantry.Model.Services;
 /// <param name="Hash">SHA-256 of the canonical spec; a revision with the same hash never replaces a container.</param>
 public sealed record ServiceRevision(ServiceId ServiceId, int Number, string Hash, ContainerSpec Container, DateTimeOffset CreatedAt)
 {
-    /// <summary>With which the containers were last deployed: what a rollback returns to. Null: by an earlier release.</summary>
+    /// <summary>
+    /// The spec with which these containers were last deployed, which a rollback restores. Null if an earlier release
+    /// deployed them.
+    /// </summary>
     public ServiceSpec? FileSpec { get; init; }
 
     /// <summary>The image that the first worker found for the tag: a digest or image id. Later pulls use it.</summary>

@@ -85,7 +85,8 @@ public static partial class SwarmPlaceholderExpander
     private static string ResolveConditions(string text, IReadOnlyDictionary<string, string> values) =>
         ParseConditional(text)?.ResolveConditions(p => p.Kind == TemplatePlaceholderKind.Text ? p.Name : values.GetValueOrDefault(p.Name, "")) ?? text;
 
-    // An `else` or `end` does not show for which program it is meant. So a text with a condition of Swarm is Swarm's as a whole.
+    // An `else` or `end` does not show which program it is meant for, so a text with a Swarm condition is treated as a
+    // Swarm template throughout.
     private static SecretOrConfigTemplate? ParseConditional(string text) =>
         text.Contains(Open, StringComparison.Ordinal) && Condition().IsMatch(text) ? SecretOrConfigTemplate.Parse(Encoding.UTF8.GetBytes(text)) : null;
 

@@ -19,7 +19,7 @@ public sealed partial class TemplateCondition
 
     private TemplateCondition(string function, List<TemplateCondition> arguments) => (_function, _arguments) = (function, arguments);
 
-    /// <summary>The values that it compares. What cannot be parsed is among them as unsupported.</summary>
+    /// <summary>The values to compare. Operands that cannot be parsed are included as unsupported.</summary>
     public IEnumerable<TemplatePlaceholder> Operands => _operand is null ? _arguments.SelectMany(argument => argument.Operands) : [_operand];
 
     /// <param name="parseOperand">Parses a value, such as <c>.Task.Slot</c> or <c>env "NAME"</c>.</param>

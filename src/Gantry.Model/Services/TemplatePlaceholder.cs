@@ -2,12 +2,13 @@ using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Services;
 
+/// <summary>A placeholder in a secret or config template.</summary>
 /// <param name="Name">What it refers to, by <paramref name="Kind"/>.</param>
 /// <param name="Written">As in the value, with its braces.</param>
 /// <param name="Line">1-based.</param>
 public sealed record TemplatePlaceholder(TemplatePlaceholderKind Kind, string Name, string Written, int Line)
 {
-    /// <summary>Of <c>if</c> and <c>else if</c>; null for all others.</summary>
+    /// <summary>The condition of <c>if</c> and <c>else if</c>; null for all others.</summary>
     public TemplateCondition? Condition { get; init; }
 
     /// <returns>The secret or config that it refers to; null when the container has none at this target, or it refers to something else.</returns>

@@ -1,5 +1,6 @@
 namespace Gantry.Model.Services;
 
+/// <summary>The kind of a placeholder in a secret or config template.</summary>
 public enum TemplatePlaceholderKind
 {
     /// <summary>Anything else that Go's templates have.</summary>

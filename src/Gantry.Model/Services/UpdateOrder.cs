@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
+/// <summary>Whether an update stops the old task before or after it starts the new one.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<UpdateOrder>))]
 public enum UpdateOrder
 {

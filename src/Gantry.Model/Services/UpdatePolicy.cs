@@ -21,6 +21,6 @@ public sealed record UpdatePolicy(
     double MaxFailureRatio = 0,
     UpdateOrder? Order = null)
 {
-    /// <summary>What applies to a service whose file says nothing.</summary>
+    /// <summary>The policy for a service whose file specifies none.</summary>
     public static readonly UpdatePolicy Default = new();
 }

@@ -8,7 +8,9 @@ public static class WritableStorage
         .Where(m => m is { ReadOnly: false, Type: MountType.Volume or MountType.Bind })
         .Select(m => m.Source).OfType<string>();
 
-    /// <returns>Storage whose data the new image may have converted; null if going back is no downgrade of any.</returns>
+    /// <returns>
+    /// Storage whose data the new image may have converted; null if a rollback would downgrade no data.
+    /// </returns>
     public static string? FindUpgraded(ContainerSpec? previous, Service service)
     {
         var current = service.Container;

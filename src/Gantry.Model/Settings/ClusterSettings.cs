@@ -5,7 +5,7 @@ using Gantry.Model.Services;
 namespace Gantry.Model.Settings;
 
 /// <summary>The cluster-wide settings: a single record, written at the first start.</summary>
-/// <param name="Scheduling">For services that name no strategy of their own.</param>
+/// <param name="Scheduling">The default strategy for services that specify none.</param>
 /// <param name="AddressPool">CIDR from which every node gets its /18.</param>
 public sealed record ClusterSettings(
     ClusterId ClusterId,

@@ -22,7 +22,7 @@ public sealed record HeartbeatSettings(TimeSpan HeartbeatEvery, TimeSpan Suspect
     private static readonly TimeSpan MostHeartbeat = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan MostPatience = TimeSpan.FromDays(1);
 
-    /// <returns>What is invalid, in one sentence for people; null when everything is valid.</returns>
+    /// <returns>What is invalid, in one sentence for display; null when everything is valid.</returns>
     public string? Refusal()
     {
         if (HeartbeatEvery < LeastHeartbeat || HeartbeatEvery > MostHeartbeat)

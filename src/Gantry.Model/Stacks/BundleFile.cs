@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Stacks;
 
+/// <summary>One file of a compose bundle.</summary>
 /// <param name="Path">As shown in messages; never opened by the server.</param>
 public sealed record BundleFile(string Path, string Content)
 {

@@ -17,18 +17,21 @@ public sealed record Stack(
 {
     public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
 
-    /// <summary>What its revision claims exclusively: no other stack may use it, from the deploy on.</summary>
+    /// <summary>
+    /// The resources that the revision claims exclusively. No other stack may use them after the deploy.
+    /// </summary>
     public IReadOnlyList<ExclusiveResourceClaim> Claims { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// What its containers may use of their nodes, as <see cref="Privilege.Description"/> names it, because somebody who may grant it deployed
-    /// it. Null: not recorded, by an earlier version.
+    /// The host privileges granted to the stack's containers by an authorized deployer, each as a
+    /// <see cref="Privilege.Description"/>. Null if the stack was deployed by a version that did not record them.
     /// </summary>
     public IReadOnlyList<string>? GrantedAccess { get; init; }
 
     /// <summary>
-    /// Volumes that its last deployer may use only because Gantry creates them and they lead nowhere else. A node that has another volume of
-    /// such a name does not mount it. Null: deployed by an operator, or by an earlier version.
+    /// Volumes that its last deployer may use only because Gantry creates them and they refer to no other storage. A
+    /// node that has another volume of such a name does not mount it. Null: deployed by an operator, or by an earlier
+    /// version.
     /// </summary>
     public IReadOnlyList<string>? PlainVolumes { get; init; }
 

@@ -4,8 +4,8 @@ using Gantry.Model.Services;
 namespace Gantry.Model.Stacks;
 
 /// <summary>
-/// What a stack revision changes, and what the services were before: the record that lets a deploy wait and go back as
-/// a whole. It exists until every changed service has proved itself, or, after a failure, until the next deploy.
+/// Records the changes of a stack revision and the previous services, so that a deploy can wait and roll back as a
+/// whole. Kept until every changed service is stable or, after a failure, until the next deploy.
 /// </summary>
 /// <param name="Revision">The <see cref="StackRevision"/> that is released.</param>
 /// <param name="StartedAt">When that revision was deployed.</param>
@@ -44,7 +44,7 @@ public sealed record ReleasedService(ServiceSpec? Previous)
     /// <summary>The <c>pre_deploy</c> jobs that must complete before the new version starts.</summary>
     public IReadOnlyList<string> HeldBy { get; init => field = value ?? []; } = [];
 
-    /// <summary>Why the rollback of the stack leaves this change in place, for people. Null: it does not.</summary>
+    /// <summary>Why the rollback of the stack leaves this change in place, for display. Null: it does not.</summary>
     public string? KeptBecause { get; init; }
 
     /// <summary>The rollback of the stack has restored the previous spec.</summary>
@@ -54,7 +54,7 @@ public sealed record ReleasedService(ServiceSpec? Previous)
     public bool IsToBeUndone => !IsUndone && KeptBecause is null;
 }
 
-/// <summary>The failure that makes a stack go back.</summary>
+/// <summary>The failure that triggers the rollback of a stack.</summary>
 /// <param name="Service">The service or job that failed.</param>
-/// <param name="Reason">For people.</param>
+/// <param name="Reason">User-facing text.</param>
 public sealed record ReleaseFailure(string Service, string Reason);

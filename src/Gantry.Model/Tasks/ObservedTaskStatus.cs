@@ -3,11 +3,11 @@ using System.Text.Json.Serialization;
 namespace Gantry.Model.Tasks;
 
 /// <summary>
-/// What is known about a task's run. Written by the manager until the task is assigned to a node, and by its worker
-/// from then on.
+/// The observed status of a task. Written by the manager until the task is assigned to a node, and by its worker from
+/// then on.
 /// </summary>
 /// <param name="At">The writer's clock: shown to people, never compared.</param>
-/// <param name="Message">One sentence for people: what it is waiting for, or why it ended.</param>
+/// <param name="Message">One sentence for display: what it is waiting for, or why it ended.</param>
 public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, string Message = "")
 {
     public string? ContainerId { get; init; }
@@ -29,7 +29,7 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
 
     public IReadOnlyList<TaskAddress> Addresses { get; init => field = value ?? []; } = [];
 
-    /// <summary>The rules of its node's published ports lead to it. False for a task without published ports.</summary>
+    /// <summary>Whether the node's port rules route to the task. False for a task without published ports.</summary>
     public bool IsPublished { get; init; }
 
     /// <summary>Its processes are frozen, by <c>docker pause</c> or for a volume backup: clients that reach it wait.</summary>
@@ -38,7 +38,9 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
 
     public TaskHealth Health { get; init; }
 
-    /// <summary>It is healthy by a check that its worker ran ahead of the engine's interval.</summary>
+    /// <summary>
+    /// Whether the healthy status comes from a check that the worker ran ahead of the engine's interval.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHealthProvisional { get; init; }
 
@@ -48,7 +50,7 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     /// <summary>The last 20 lines that it wrote, at most 4 KB. Null unless it failed.</summary>
     public string? LastOutput { get; init; }
 
-    /// <summary>It has ended and its container was removed: its output can no longer be read.</summary>
+    /// <summary>Whether the task has ended and its container was removed: its output can no longer be read.</summary>
     public bool IsContainerGone { get; init; }
 
     /// <summary>The image that the container actually runs: a digest, or an image id if it does not come from a registry.</summary>

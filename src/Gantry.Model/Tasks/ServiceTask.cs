@@ -50,8 +50,8 @@ public sealed record ServiceTask(
     public DateTimeOffset? EndedAt { get; init; }
 
     /// <summary>
-    /// It was told to stop although it was healthy: its slot was no longer needed, or moves. Its end is not a failure, and
-    /// the slot starts afresh when it is filled again.
+    /// Whether the task was stopped although it was healthy: its slot was no longer needed, or moves. Its end is not a
+    /// failure, and the slot starts afresh when it is filled again.
     /// </summary>
     public bool IsStopRequested { get; init; }
 
@@ -88,10 +88,12 @@ public sealed record ServiceTask(
     /// <summary>The state shown to users: <c>lost</c> when its current state is unknown, <c>crash loop</c> while its slot is in one.</summary>
     public string StateWord => this is { IsLost: true, HasEnded: false } ? "lost" : this is { IsCrashLooping: true, IsLive: true } ? CrashLoop : State.Word();
 
-    /// <summary>It has ended, or its node is lost: nothing waits for it any more.</summary>
+    /// <summary>Whether the task has ended, or its node is lost: nothing waits for it any more.</summary>
     public bool IsOver => HasEnded || IsLost;
 
-    /// <summary>It finished successfully, and no other task is doing its work again because its node was lost.</summary>
+    /// <summary>
+    /// Whether the task finished successfully, and no other task is doing its work again because its node was lost.
+    /// </summary>
     public bool HasCompleted => State == TaskState.Complete && !IsLost;
 
     /// <summary>Meant to run or to wait in state ready, and has not ended: it occupies its slot.</summary>
@@ -107,13 +109,13 @@ public sealed record ServiceTask(
     public bool IsInService =>
         IsLive && Observed.State == TaskState.Running && Observed.Health is (TaskHealth.None or TaskHealth.Healthy);
 
-    /// <summary>Whether clients are led to it.</summary>
+    /// <summary>Whether the task receives traffic.</summary>
     /// <param name="onlyRevision">The service's <see cref="Services.Service.ServingRevision"/>.</param>
     public bool Serves(int? onlyRevision) => IsInService && (onlyRevision ?? Revision) == Revision;
 
     /// <summary>
-    /// The tasks of a service to which clients are led. Paused ones only if there is no other: a client that waits for the end of
-    /// a backup is better off than one that is refused.
+    /// Returns the tasks of a service that receive traffic. Paused tasks are included only if there are no others:
+    /// waiting for a backup to end is better than a refused connection.
     /// </summary>
     /// <inheritdoc cref="Serves" path="/param"/>
     public static List<ServiceTask> Serving(IEnumerable<ServiceTask> tasks, int? onlyRevision)

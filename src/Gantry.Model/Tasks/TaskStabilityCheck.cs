@@ -1,6 +1,6 @@
 namespace Gantry.Model.Tasks;
 
-/// <summary>When a new task has proved that it works.</summary>
+/// <summary>Determines when a new task counts as stable.</summary>
 public static class TaskStabilityCheck
 {
     /// <summary>
@@ -14,10 +14,12 @@ public static class TaskStabilityCheck
 
     extension(ServiceTask task)
     {
-        /// <summary>It was in service, and did not fail a moment later.</summary>
+        /// <summary>Whether the task was in service and did not fail shortly afterwards.</summary>
         public bool HasWorked => task.InServiceSince is { } since && !(task.HasFailed && task.EndedAt - since < StableFor);
 
-        /// <summary>It failed by itself or by its health check, and not because its node was lost.</summary>
+        /// <summary>
+        /// Whether the task failed by itself or by its health check, and not because its node was lost.
+        /// </summary>
         public bool HasFailed => !task.IsLost && (task.State is TaskState.Failed or TaskState.Rejected || task.Observed.Health == TaskHealth.Unhealthy);
 
         /// <returns>Null while the task is not in service.</returns>

@@ -3,9 +3,11 @@ using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Users;
 
-/// <summary>Something with which a user proves who they are. Its secret is only known to its holder, except for access keys.</summary>
+/// <summary>
+/// A session, token or access key that authenticates a user. Except for access keys, only the holder knows the secret.
+/// </summary>
 /// <param name="User">Name of the user.</param>
-/// <param name="Name">For people: what it is for, or the browser that logged in.</param>
+/// <param name="Name">A display name: the credential's purpose, or the browser that logged in.</param>
 public sealed record Credential(CredentialId Id, CredentialKind Kind, string User, string Name, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt)
     : IEncryptedObject
 {

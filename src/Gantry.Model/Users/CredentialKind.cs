@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Users;
 
+/// <summary>The kind of credential that a user authenticates with.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<CredentialKind>))]
 public enum CredentialKind
 {

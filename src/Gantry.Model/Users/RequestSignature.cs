@@ -20,7 +20,7 @@ public sealed record RequestSignature(CredentialId Key, long Time, string Nonce,
 
     private const int NonceBytes = 12;
 
-    /// <param name="path">With the query, as it is sent.</param>
+    /// <param name="path">The path and query, exactly as sent.</param>
     public static RequestSignature Sign(EncodedCredential key, string method, string path, ReadOnlySpan<byte> body, DateTimeOffset now)
     {
         var unsigned = new RequestSignature(
@@ -28,7 +28,7 @@ public sealed record RequestSignature(CredentialId Key, long Time, string Nonce,
         return unsigned with { Signature = unsigned.Compute(key.Secret, method, path) };
     }
 
-    /// <param name="path">With the query, as it was sent.</param>
+    /// <param name="path">The path and query, exactly as sent.</param>
     public bool IsBy(string secret, string method, string path) =>
         CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(Compute(secret, method, path)), Encoding.ASCII.GetBytes(Signature));
 

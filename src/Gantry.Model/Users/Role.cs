@@ -3,7 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Users;
 
-/// <summary>What somebody may do. Each role includes those before it.</summary>
+/// <summary>A level of permissions. Each role includes those before it.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<Role>))]
 public enum Role
 {

@@ -3,6 +3,9 @@ namespace Gantry.Model.Users;
 /// <summary>Users who have the same roles.</summary>
 public sealed record UserGroup(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt)
 {
-    /// <summary>What its members may deploy without the role operator, each a <see cref="Services.Privilege.Rule"/>.</summary>
+    /// <summary>
+    /// The privileges that the group's members may deploy without the role operator, each a
+    /// <see cref="Services.Privilege.Rule"/>.
+    /// </summary>
     public IReadOnlyList<string> AllowRules { get; init => field = value ?? []; } = [];
 }

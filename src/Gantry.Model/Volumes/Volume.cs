@@ -41,7 +41,7 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
     /// <summary>Returns the volume with this in place of the home on the same node.</summary>
     public Volume UpdateHome(VolumeHome home) => this with { Homes = [.. Homes.Select(other => other.Node == home.Node ? home : other)] };
 
-    /// <summary>Returns the volume as a worker is told of it.</summary>
+    /// <summary>Returns the volume spec that is sent to a worker.</summary>
     public VolumeSpec GetSpecFor(NodeId node) => Spec with { Stack = Stack, Home = FindHome(node), StaleUpTo = StaleNodes.Contains(node) ? Generation : null };
 
     /// <summary>Returns the volume with the node's copy as a stale one.</summary>

@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 namespace Gantry.Model.Volumes;
 
 /// <summary>
-/// The tar archive of a volume's content, as <c>gantry volume backup</c> writes it. Its last entry is a comment with the
-/// SHA-256 of everything before it, so that a damaged or incomplete file can be told from a good one wherever it is kept.
+/// The tar archive of a volume's content, as <c>gantry volume backup</c> writes it. Its last entry is a comment with
+/// the SHA-256 of everything before it, so that a damaged or incomplete file can be detected wherever it is kept.
 /// </summary>
 /// <remarks>Every tar program reads it: comments of this kind are what git writes into its archives.</remarks>
 public static class VolumeArchiveChecksum
@@ -39,7 +39,7 @@ public static class VolumeArchiveChecksum
 
     /// <summary>Reads an archive to its end and compares its checksum.</summary>
     /// <param name="to">Gets the archive as it is read, before it is known to be good.</param>
-    /// <exception cref="InvalidDataException">It is damaged or incomplete, or no volume backup.</exception>
+    /// <exception cref="InvalidDataException">The archive is damaged, incomplete or not a volume backup.</exception>
     public static async Task VerifyAsync(Stream archive, Stream to, CancellationToken ct)
     {
         var (hash, seal) = await CopyAsync(archive, to, SealBytes, ct);

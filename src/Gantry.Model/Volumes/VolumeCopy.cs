@@ -1,6 +1,8 @@
 namespace Gantry.Model.Volumes;
 
-/// <summary>What a node knows about its copy of a local volume. The node stores it with the volume, and reports it.</summary>
+/// <summary>
+/// The metadata of a node's copy of a local volume. The node stores it with the volume, and reports it.
+/// </summary>
 /// <param name="Generation">See <see cref="VolumeHome.Generation"/>; 0 if the copy never was a home.</param>
 public sealed record VolumeCopy(string Name, long Generation, VolumeCopyState State)
 {

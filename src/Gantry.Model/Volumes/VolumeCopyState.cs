@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Volumes;
 
+/// <summary>The state of one node's copy of a volume.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<VolumeCopyState>))]
 public enum VolumeCopyState
 {

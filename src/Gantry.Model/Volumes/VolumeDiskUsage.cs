@@ -1,6 +1,6 @@
 namespace Gantry.Model.Volumes;
 
-/// <summary>What a volume takes on a node, and whether it is used there.</summary>
+/// <summary>The disk usage of a volume on a node, and whether it is in use there.</summary>
 /// <param name="Bytes">Size of its files; -1 if it was not measured, or cannot be, as for some drivers.</param>
 /// <param name="Containers">How many containers mount it, including stopped ones.</param>
 public sealed record VolumeDiskUsage(string Name, long Bytes, int Containers)

@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Volumes;
 
+/// <summary>The state of a volume's data on its home node.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<VolumeHomeState>))]
 public enum VolumeHomeState
 {

@@ -15,7 +15,7 @@ public sealed record VolumeMove(string Id, NodeId From, NodeId To, VolumeMovePha
     /// <summary>Null while it is under way.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>How it ended, and which node has the data, for people. Null while it is under way.</summary>
+    /// <summary>How it ended, and which node has the data, for display. Null while it is under way.</summary>
     public string? Message { get; init; }
 
     public bool IsActive => EndedAt is null;

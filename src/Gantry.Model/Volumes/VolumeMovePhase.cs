@@ -3,6 +3,7 @@ using Gantry.Model.Json;
 
 namespace Gantry.Model.Volumes;
 
+/// <summary>The phase of a volume move.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<VolumeMovePhase>))]
 public enum VolumeMovePhase
 {

@@ -46,7 +46,7 @@ public sealed record AssignedNetwork(
     public IReadOnlyList<string> FixedAddresses { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// Why there is no subnet, or no replacement for one that this node rejected, for people. Null when there is no
+    /// Why there is no subnet, or no replacement for one that this node rejected, for display. Null when there is no
     /// problem.
     /// </summary>
     public string? Problem { get; init; }

@@ -10,5 +10,6 @@ public sealed record AssignedPortRoute(
     string? HostIp,
     IReadOnlyList<PortRouteBackend> Backends);
 
+/// <summary>A container address and port that a published port routes to.</summary>
 /// <param name="IsRemote">It runs on another node.</param>
 public sealed record PortRouteBackend(string Address, int Port, bool IsRemote = false);

@@ -30,7 +30,9 @@ public sealed record AssignedTask(
     /// </summary>
     public TimeSpan? DrainFor { get; init; }
 
-    /// <summary>For a stopping task: other nodes may still lead clients to it, because they have not applied yet that it leaves.</summary>
+    /// <summary>
+    /// Whether other nodes may still route to this stopping task, because they have not yet applied its removal.
+    /// </summary>
     public bool IsAnnounced { get; init; }
 
     /// <inheritdoc cref="Service.AwaitsClient"/>
@@ -67,7 +69,10 @@ public sealed record AssignedTask(
     /// </summary>
     public string ContainerName => NameOf(Stack, Service, Slot, Id);
 
-    /// <summary>The values of all <see cref="SwarmPlaceholderExpander.Fields"/> but the node's platform, which its engine tells.</summary>
+    /// <summary>
+    /// The values of all <see cref="SwarmPlaceholderExpander.Fields"/> but the node's platform, which its engine
+    /// reports.
+    /// </summary>
     /// <param name="slot">0 for a global service.</param>
     public static Dictionary<string, string> PlaceholdersOf(TaskId id, int slot, ServiceId serviceId, string stack, string service, NodeId node, string nodeName) => new()
     {

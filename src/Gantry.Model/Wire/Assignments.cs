@@ -19,7 +19,7 @@ public sealed record Assignments(long Term, long Version, bool IsFull, IReadOnly
     /// <summary>Null: unchanged.</summary>
     public IReadOnlyList<AssignedPortRoute>? Routes { get; init; }
 
-    /// <summary>What the node's ingress answers. Null: unchanged.</summary>
+    /// <summary>The configuration of the node's ingress; null if unchanged.</summary>
     public IngressConfig? Ingress { get; init; }
 
     /// <summary>Volumes that must exist before their tasks. Null: unchanged.</summary>

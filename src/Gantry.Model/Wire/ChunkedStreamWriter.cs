@@ -3,7 +3,10 @@ using System.Buffers.Binary;
 
 namespace Gantry.Model.Wire;
 
-/// <summary>Sends data of unknown length in blocks, so that its end can be told from a broken connection and messages can follow.</summary>
+/// <summary>
+/// Sends data of unknown length in blocks, so that its end can be distinguished from a broken connection and messages
+/// can follow.
+/// </summary>
 public sealed class ChunkedStreamWriter(Stream stream) : UnseekableStream
 {
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)

@@ -2,7 +2,7 @@ using Gantry.Model.Ids;
 
 namespace Gantry.Model.Wire;
 
-/// <summary>What the sender of an image has, or why it sends none.</summary>
+/// <summary>Describes the image that a sender offers, or why it cannot send one.</summary>
 /// <param name="Id"><c>sha256:…</c>.</param>
 /// <param name="Bytes">Size on disk.</param>
 /// <param name="Layers">Digests of the uncompressed layers, base first.</param>

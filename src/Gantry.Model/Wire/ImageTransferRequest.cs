@@ -5,7 +5,7 @@ namespace Gantry.Model.Wire;
 // An image goes from one engine to another over a bidirectional stream: the request (from a worker only), the offer, the
 // acceptance, and then the archive as 'docker save' writes it, until the stream ends.
 
-/// <summary>What a worker sends first when it needs an image that other nodes may have.</summary>
+/// <summary>The first message that a worker sends when it needs an image that other nodes may have.</summary>
 /// <param name="Image">Reference or id.</param>
 public sealed record ImageTransferRequest(string Image)
 {

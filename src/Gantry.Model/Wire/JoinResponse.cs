@@ -2,7 +2,7 @@ using Gantry.Model.Ids;
 
 namespace Gantry.Model.Wire;
 
-/// <summary>What a node needs to reconnect on its own.</summary>
+/// <summary>The information that a node needs to reconnect on its own.</summary>
 /// <param name="Certificate">The node's certificate, PEM.</param>
 /// <param name="Authorities">PEM of every CA that may have signed manager certificates, the current one first.</param>
 /// <param name="Managers">Addresses of the managers, <c>https://host:port</c>.</param>

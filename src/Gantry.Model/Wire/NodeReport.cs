@@ -40,16 +40,18 @@ public sealed record NodeReport(NodeId NodeId, ReportedNodeProperties Facts, Nod
     /// <summary>All images on its engine. Null: unchanged since the last report of this session.</summary>
     public IReadOnlyList<NodeImage>? Images { get; init; }
 
-    /// <summary>When the worker last repaired packet rules that somebody else had changed. Null: not since it started.</summary>
+    /// <summary>
+    /// When the worker last repaired packet rules that another process had changed. Null: not since it started.
+    /// </summary>
     public DateTimeOffset? RulesRepairedAt { get; init; }
 
     /// <summary>Published ports that are left to local processes. Null until the worker has checked.</summary>
     public IReadOnlyList<ConflictingPort>? HeldPorts { get; init; }
 
-    /// <summary>Why requests from outside do not reach its ingress, for people. Null: no problem.</summary>
+    /// <summary>Why requests from outside do not reach its ingress, for display. Null: no problem.</summary>
     public string? IngressProblem { get; init; }
 
-    /// <summary>What its ingress has answered, by service.</summary>
+    /// <summary>The traffic of the node's ingress, by service.</summary>
     public IReadOnlyList<ServiceIngressTraffic> Ingress { get; init => field = value ?? []; } = [];
 }
 

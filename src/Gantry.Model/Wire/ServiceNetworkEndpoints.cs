@@ -29,5 +29,6 @@ public sealed record ServiceNetworkEndpoints(
     public string FullName => $"{Stack}_{Service}";
 }
 
+/// <summary>The address of one replica of a service.</summary>
 /// <param name="Slot">The slot's number, or the node's name for a global service.</param>
 public sealed record ReplicaAddress(string Slot, string Address);

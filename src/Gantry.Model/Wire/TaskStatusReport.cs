@@ -11,4 +11,5 @@ public sealed record TaskStatusReport(NodeId NodeId, long Term, IReadOnlyList<Re
     public IReadOnlyList<string> RemovedVolumes { get; init => field = value ?? []; } = [];
 }
 
+/// <summary>The status of one task in a worker's report.</summary>
 public sealed record ReportedTaskStatus(TaskId Id, ObservedTaskStatus Observed);

@@ -16,7 +16,7 @@ public sealed record VolumeOperationResult(string? Problem = null)
     /// <summary>The restored copy is not the current one; set by the manager.</summary>
     public bool IsStale { get; init; }
 
-    /// <summary>What the user should know although it succeeded; null if there is nothing.</summary>
+    /// <summary>A warning about an operation that succeeded; null if there is none.</summary>
     public string? Warning { get; init; }
 
     /// <summary>Name of the WebSocket sub-protocol over which clients restore volumes.</summary>

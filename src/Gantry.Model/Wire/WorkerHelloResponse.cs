@@ -1,5 +1,6 @@
 namespace Gantry.Model.Wire;
 
+/// <summary>The manager's response when a worker starts a session.</summary>
 /// <param name="Version">The protocol version that both sides use from now on.</param>
 /// <param name="ClusterId">Set as a label on every engine object.</param>
 public sealed record WorkerHelloResponse(int Version, string ClusterId, string NodeName, long Term)

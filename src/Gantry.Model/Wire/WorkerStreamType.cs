@@ -4,6 +4,7 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Model.Wire;
 
+/// <summary>The purpose of a stream between the manager and a worker.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<WorkerStreamType>))]
 public enum WorkerStreamType
 {

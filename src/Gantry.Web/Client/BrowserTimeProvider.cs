@@ -3,8 +3,8 @@ using Microsoft.JSInterop;
 namespace Gantry.Web.Client;
 
 /// <summary>
-/// The server's clock, since every time that pages show is the server's, in the reader's time zone: the runtime in the browser knows
-/// only UTC.
+/// Provides the server's time in the user's time zone. All times on pages come from the server, and the browser runtime
+/// supports only UTC.
 /// </summary>
 public sealed class BrowserTimeProvider(IJSRuntime browser) : TimeProvider
 {

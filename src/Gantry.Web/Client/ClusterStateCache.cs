@@ -7,18 +7,20 @@ using Gantry.Model.Users;
 
 namespace Gantry.Web.Client;
 
-/// <summary>What the cluster looks like now: kept up to date for all pages by a few streams, and reconnected when they end.</summary>
+/// <summary>
+/// Caches the current cluster state for all pages, using a few watch streams that reconnect when they end.
+/// </summary>
 public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : IDisposable
 {
-    /// <summary>What pages of nodes say instead unless <see cref="MaySeeNodes"/>.</summary>
+    /// <summary>The message that node pages show if <see cref="MaySeeNodes"/> is false.</summary>
     public const string NodesAreHidden = "You may see single stacks, not the machines they run on.";
 
-    /// <summary>Left to the browser once the overview is there, to draw it before the page gets busy with the rest.</summary>
+    /// <summary>The time reserved for the browser to paint the overview before the page loads the rest.</summary>
     public static readonly TimeSpan FirstPaint = TimeSpan.FromMilliseconds(30);
 
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Pages that take long to render do so less often, and leave time to read what arrives and to answer their reader.</summary>
+    /// <summary>Slow pages render less often, which leaves time to process updates and user input.</summary>
     private const int TimesRendering = 4;
     private static readonly TimeSpan ShortInterruption = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AgesEvery = TimeSpan.FromSeconds(10);
@@ -62,19 +64,24 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
 
     public IEnumerable<ServiceSummary> TroubledServices => Services.Items.Where(s => s.Blocked is not null || s.State is "degraded" or ServiceTask.CrashLoop);
 
-    /// <summary>Of each stack, the last deployment if it failed.</summary>
+    /// <summary>The last deployment of each stack, if it failed.</summary>
     public IEnumerable<Deployment> FailedDeployments =>
         Deployments.Items.GroupBy(d => d.Stack).Select(ofStack => ofStack.MaxBy(d => d.CreatedAt)!).Where(d => d.State == DeploymentState.Failed);
 
     /// <summary>Enough is known to draw the overview.</summary>
     public bool HasOverview => Services.IsLoaded;
 
-    /// <summary>Nodes and deployments are known too, as far as the user may see them: only then can a page say that all is well.</summary>
+    /// <summary>
+    /// Whether the nodes and deployments visible to the user are loaded too. Only then may a page report that there are
+    /// no problems.
+    /// </summary>
     public bool KnowsAllProblems => HasOverview && Deployments.IsLoaded && (Nodes.IsLoaded || !MaySeeNodes);
 
     public bool IsLoaded => HasOverview && Stacks.IsLoaded && Tasks.IsLoaded;
 
-    /// <summary>False while the server does not answer: what the pages show may be old. A short interruption is not worth a word.</summary>
+    /// <summary>
+    /// False while the server is unreachable, so pages may be stale. Brief interruptions are ignored.
+    /// </summary>
     public bool IsConnected => _open > 0 || time.GetElapsedTime(_lastOpen) < ShortInterruption;
 
     /// <summary>Why the server refuses a list that is shown, which would otherwise look empty; null if it refuses none.</summary>
@@ -83,7 +90,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     /// <summary>False for users who have roles only in single stacks.</summary>
     public bool MaySeeNodes => Me is not { Role: null };
 
-    /// <summary>Nobody is logged in, or not any more.</summary>
+    /// <summary>Whether the user is not logged in, or the session has ended.</summary>
     public bool NeedsLogin { get; private set; }
 
     /// <param name="stack">Null: in the whole cluster.</param>
@@ -96,7 +103,10 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         _ = FollowAsync(Services, _ending.Token);
     }
 
-    /// <summary>What the overview can do without for a moment: each kind of list takes a browser up to a tenth of a second to get ready for.</summary>
+    /// <summary>
+    /// Watches the lists that the overview does not need immediately. Each list type takes a browser up to 100 ms to
+    /// initialize.
+    /// </summary>
     private void FollowRest()
     {
         if (!HasOverview)
@@ -113,7 +123,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         while (Me is null && !NeedsLogin)
             await IdentifyAsync();
 
-        // Where nothing happens, no list tells of a change any more.
+        // In an idle cluster, no list would raise another change notification.
         _ = AnnounceAsync();
         _ = FollowAsync(Deployments, _ending.Token);
         _ = FollowAsync(Events, _ending.Token);
@@ -162,7 +172,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             {
                 list.Refuse();
 
-                // The page of what was removed says so itself.
+                // The page of a removed object reports the removal itself.
                 if (refused.Status != HttpStatusCode.NotFound)
                     _refusals[list] = refused.Message;
             }
@@ -182,7 +192,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             _ = AnnounceAsync();
     }
 
-    /// <summary>Where nothing happens, "just now" would stand for ever.</summary>
+    /// <summary>Refreshes relative times, which would otherwise stay at "just now" in an idle cluster.</summary>
     private async Task RenewAgesAsync(CancellationToken ct)
     {
         while (!ct.IsCancellationRequested)
@@ -192,7 +202,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         }
     }
 
-    /// <summary>What changes together is shown together: a deploy of many tasks must not keep the page busy.</summary>
+    /// <summary>Batches change notifications, so that a deploy of many tasks does not keep the page busy.</summary>
     private async Task AnnounceAsync()
     {
         if (_isAnnounced || !(HasOverview || NeedsLogin))

@@ -23,7 +23,9 @@ public sealed partial record EditedStackFiles(IReadOnlyList<BundleFile> Compose,
         IReadOnlyList<BundleFile> Changed(IReadOnlyList<BundleFile> files) => [.. files.Select(f => f.Path == path ? f with { Content = content } : f)];
     }
 
-    /// <summary>Adds an empty file: by its name one that is merged over the others, as docker does, or one that they name.</summary>
+    /// <summary>
+    /// Adds an empty file. Its name determines whether it is a compose override file or a referenced file.
+    /// </summary>
     public EditedStackFiles Add(string path) => ComposeName().IsMatch(path)
         ? this with { Compose = [.. Compose, new BundleFile(path, "")] }
         : this with { Named = [.. Named, new BundleFile(path, "")] };

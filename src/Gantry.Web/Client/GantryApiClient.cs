@@ -17,10 +17,10 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     private const int EventChunk = 32 << 10;
     private const int LongList = 1 << 20;
 
-    /// <summary>The server has said that it has no user yet.</summary>
+    /// <summary>Whether the server has reported that no user exists yet.</summary>
     public bool NeedsFirstUser { get; private set; }
 
-    /// <exception cref="ApiException">The server refused; the message is for people.</exception>
+    /// <exception cref="ApiException">The server refused; the message is for display.</exception>
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct = default)
     {
         using var answer = await OpenAsync(path, ResponseContentRead, ct);
@@ -29,7 +29,7 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     }
 
     /// <inheritdoc cref="GetAsync"/>
-    /// <param name="tag">Refused if the object is no longer what this ETag stands for; null: whatever it is.</param>
+    /// <param name="tag">The ETag that the object must still have; null for no precondition.</param>
     public async Task<TAnswer> SendAsync<TRequest, TAnswer>(
         HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type, JsonTypeInfo<TAnswer> answerType, string? tag = null)
     {
@@ -53,7 +53,7 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         using var answer = await SendAsync(new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) }, ResponseContentRead, CancellationToken.None);
     }
 
-    /// <summary>Creates an object or changes one, but never does the other instead.</summary>
+    /// <summary>Creates or updates an object as requested, and never falls back to the other operation.</summary>
     /// <inheritdoc cref="GetAsync" path="/exception"/>
     public async Task PutAsync<TRequest>(string path, TRequest body, JsonTypeInfo<TRequest> type, bool isNew)
     {
@@ -68,8 +68,12 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         using var answer = await SendAsync(new HttpRequestMessage(method, path), ResponseContentRead, CancellationToken.None);
     }
 
-    /// <summary>What containers write, as it arrives: first nothing, once the server answers, then all lines that are there at a time.</summary>
-    /// <param name="path">Of a stack, service or task, for example <c>v1/services/shop_web/logs?tail=100</c>.</param>
+    /// <summary>
+    /// Streams container logs. Yields an empty batch when the server responds, then batches of the available lines.
+    /// </summary>
+    /// <param name="path">
+    /// The log path of a stack, service or task, for example <c>v1/services/shop_web/logs?tail=100</c>.
+    /// </param>
     /// <inheritdoc cref="GetAsync" path="/exception"/>
     public async IAsyncEnumerable<IReadOnlyList<LogLine>> ReadLogsAsync(string path, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -113,7 +117,8 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         var byId = new Dictionary<string, T>(items.Count);
         await slicer.ForEachAsync(items, item => byId[resource.IdOf(item)] = item);
 
-        // Megabytes of buffers are left over. Collected later, they would stop the page while its reader scrolls or types.
+        // Megabytes of buffers are left over. Collected later, they would stop the page while the user scrolls or
+        // types.
         if (json.Length > LongList)
             GC.Collect();
         return byId;
@@ -167,6 +172,7 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     }
 }
 
+/// <summary>An update to a watched list: the full list or one change.</summary>
 /// <param name="List">The whole list by ID; null for a change.</param>
 public sealed record ListUpdate<T>(Dictionary<string, T>? List, WatchEvent<T>? Change)
     where T : class;

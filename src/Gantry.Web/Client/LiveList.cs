@@ -16,7 +16,7 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
 
     public T? Find(string id) => _items.GetValueOrDefault(id);
 
-    /// <param name="start">Of an ID, as commands print it.</param>
+    /// <param name="start">An ID prefix, as printed by commands.</param>
     public T? FindShort(string start) => Find(start) ?? _items.FirstOrDefault(i => i.Key.StartsWith(start, StringComparison.Ordinal)).Value;
 
     public void Apply(ListUpdate<T> change)
@@ -37,7 +37,7 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
         }
     }
 
-    /// <summary>The server refuses the list: nobody waits for it any more.</summary>
+    /// <summary>Marks the list as refused by the server, so that pages stop waiting for it.</summary>
     public void Refuse() => IsLoaded = true;
 
     private void KeepNewest(Func<T, DateTimeOffset> timeOf)

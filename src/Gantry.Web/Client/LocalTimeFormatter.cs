@@ -1,6 +1,6 @@
 namespace Gantry.Web.Client;
 
-/// <summary>Moments as the reader's clock shows them.</summary>
+/// <summary>Formats times in the user's time zone.</summary>
 public static class LocalTimeFormatter
 {
     extension(TimeProvider time)

@@ -4,7 +4,9 @@ using Gantry.Model.Services;
 
 namespace Gantry.Web.Client;
 
-/// <summary>A <see cref="ServiceItem"/> without its specification, which takes a browser a quarter of a second to get ready for.</summary>
+/// <summary>
+/// A <see cref="ServiceItem"/> without its specification, which takes a browser a quarter of a second to initialize.
+/// </summary>
 public sealed record ServiceSummary(
     ServiceId Id,
     string Stack,

@@ -3,7 +3,10 @@ using Microsoft.JSInterop;
 
 namespace Gantry.Web.Client;
 
-/// <summary>What somebody was typing, over a reload of the page. It stays in the browser's tab and ends with it: compose files may hold secrets.</summary>
+/// <summary>
+/// Keeps the user's draft across page reloads. It is stored only for the life of the browser tab, because compose files
+/// may hold secrets.
+/// </summary>
 public sealed class StackDraftStorage(IJSRuntime browser)
 {
     /// <param name="page">The stack that is edited; empty for a new one.</param>
@@ -19,5 +22,5 @@ public sealed class StackDraftStorage(IJSRuntime browser)
 }
 
 /// <summary>Files that are not deployed yet.</summary>
-/// <param name="Revision">Of the stack when it was loaded to be edited; 0 for a new one.</param>
+/// <param name="Revision">The stack's revision when it was loaded for editing; 0 for a new stack.</param>
 public sealed record StackDraft(string Stack, int Revision, EditedStackFiles Files);

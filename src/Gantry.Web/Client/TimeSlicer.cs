@@ -4,8 +4,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Gantry.Web.Client;
 
 /// <summary>
-/// Cuts one long piece of work into slices of 15 ms. A page has one thread: between the slices the browser draws and answers its reader.
-/// Short work ends without a pause.
+/// Cuts one long piece of work into slices of 15 ms. A page has one thread: between the slices the browser draws and
+/// handles input. Short work ends without a pause.
 /// </summary>
 public sealed class TimeSlicer(TimeProvider time)
 {
@@ -51,7 +51,7 @@ public sealed class TimeSlicer(TimeProvider time)
         await Task.Delay(Pause, time);
         _begin = time.GetTimestamp();
 
-        // Nobody looks at a hidden page, and in short slices its work would take minutes.
+        // A hidden page need not stay responsive, and in short slices its work would take minutes.
         _slice = time.GetElapsedTime(end, _begin) is var paused && paused > HiddenPause ? paused : Slice;
     }
 

@@ -13,7 +13,7 @@ public static class WatchableApiLists
 
     public static WatchableApiList<ServiceSummary> Services { get; } = new("v1/services", s => $"{s.Id}", () => WebUiJsonContext.Default.ListResponseServiceSummary, () => WebUiJsonContext.Default.WatchEventServiceSummary);
 
-    /// <summary>With their specifications, which only few pages need.</summary>
+    /// <summary>The services including their specs, which only a few pages need.</summary>
     public static WatchableApiList<ServiceItem> ServicesOf(string stack) => new($"v1/stacks/{stack}/services", s => $"{s.Id}", () => ApiJsonContext.Default.ListResponseServiceItem, () => ApiJsonContext.Default.WatchEventServiceItem);
 
     public static WatchableApiList<TaskItem> Tasks { get; } = new("v1/tasks", t => $"{t.Id}", () => ApiJsonContext.Default.ListResponseTaskItem, () => ApiJsonContext.Default.WatchEventTaskItem);

@@ -3,7 +3,9 @@ using Gantry.Model.Api;
 
 namespace Gantry.Web.Client;
 
-/// <summary>The format of what pages read in another form than <see cref="ApiJsonContext"/> has.</summary>
+/// <summary>
+/// JSON serialization for responses that pages read in a different form than <see cref="ApiJsonContext"/>.
+/// </summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(ListResponse<ServiceSummary>))]
 [JsonSerializable(typeof(WatchEvent<ServiceSummary>))]

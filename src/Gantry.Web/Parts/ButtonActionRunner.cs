@@ -3,17 +3,17 @@ using MudBlazor;
 
 namespace Gantry.Web.Parts;
 
-/// <summary>Makes the changes that a user asks for, and says what happened, with the command that does the same.</summary>
+/// <summary>Runs user actions and shows the result with the equivalent command.</summary>
 public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs, GantryApiClient api)
 {
-    /// <summary>A refusal is a sentence or two, with what to do instead.</summary>
+    /// <summary>Long enough to read an error of one or two sentences with a suggested fix.</summary>
     private const int RefusalMilliseconds = 15_000;
 
     private Snackbar? _done;
 
-    /// <param name="done">What happened, in a few words.</param>
+    /// <param name="done">A short success message.</param>
     /// <param name="command">What does the same.</param>
-    /// <returns>Whether the server accepted it; if not, the user was told why.</returns>
+    /// <returns>Whether the server accepted the change; if not, the reason was displayed.</returns>
     public async Task<bool> RunAsync(string done, string command, Func<Task> change)
     {
         try
@@ -29,7 +29,7 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
         }
     }
 
-    /// <summary>Asks first, and names what will be gone.</summary>
+    /// <summary>Asks for confirmation first, listing the affected objects.</summary>
     /// <inheritdoc cref="RunAsync"/>
     public async Task<bool> ConfirmAsync(ConfirmationDialogContent confirmation, string done, Func<Task> change)
     {
@@ -47,10 +47,12 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
         $"gantry stack rollback {stack} {revision}{(runsJobs ? " --run-jobs" : "")}",
         () => api.SendAsync(HttpMethod.Post, $"v1/stacks/{stack}/rollback?revision={revision}{(runsJobs ? "&runJobs=true" : "")}"));
 
-    /// <summary>Says why something that the user asked for does not happen.</summary>
+    /// <summary>Shows why a requested action was not performed.</summary>
     public void Refuse(string reason) => Say(reason, command: null, Severity.Error);
 
-    /// <summary>A message lies over the page: the next one takes its place, but for a refusal, which has to be read.</summary>
+    /// <summary>
+    /// Shows a notification. It replaces the previous one, unless that is an error that the user must read.
+    /// </summary>
     private void Say(string text, string? command, Severity severity)
     {
         if (_done is not null)
@@ -65,9 +67,12 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     }
 }
 
+/// <summary>The content of a dialog that asks the user to confirm an action.</summary>
 /// <param name="Title">The question, for example <c>Remove shop?</c></param>
-/// <param name="Gone">What will be gone or interrupted, one line each.</param>
+/// <param name="Gone">The objects that will be removed or interrupted, one line each.</param>
 /// <param name="Verb">On the button.</param>
 /// <param name="Command">What does the same.</param>
-/// <param name="Name">To be typed, because data is lost. Null: nothing that cannot be made again.</param>
+/// <param name="Name">
+/// The name that the user must type to confirm data loss; null if nothing is lost permanently.
+/// </param>
 public sealed record ConfirmationDialogContent(string Title, IReadOnlyList<string> Gone, string Verb, string Command, string? Name = null);

@@ -42,7 +42,7 @@ public sealed class Column<T> : ComponentBase
     protected override void OnInitialized() => Table.Add(this);
 }
 
-/// <summary>How a table shows all that the API says of one of its items.</summary>
+/// <summary>Defines how a table shows the full API representation of an item.</summary>
 /// <param name="Command">What prints the same.</param>
 public sealed record ItemInspection<T>(JsonTypeInfo<T> Type, Func<T, string> Command)
 {

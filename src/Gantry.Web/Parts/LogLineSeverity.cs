@@ -1,6 +1,6 @@
 namespace Gantry.Web.Parts;
 
-/// <summary>How serious a line of output says it is.</summary>
+/// <summary>The severity that a log line indicates.</summary>
 public enum LogLineSeverity
 {
     None,

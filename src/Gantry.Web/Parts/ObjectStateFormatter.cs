@@ -4,7 +4,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Web.Parts;
 
-/// <summary>States in the words of the command line.</summary>
+/// <summary>Formats states with the same terms as the command line.</summary>
 public static class ObjectStateFormatter
 {
     public static string Of(NodeItem node) => node switch
@@ -16,7 +16,7 @@ public static class ObjectStateFormatter
         _ => "ready",
     };
 
-    /// <returns>Why the task is in its state; empty where the state says it all.</returns>
+    /// <returns>Why the task is in its state; empty if the state needs no explanation.</returns>
     public static string ReasonOf(TaskItem task) => task.Observed.Reason is var reason && string.Equals(reason.TrimEnd('.'), task.State, StringComparison.OrdinalIgnoreCase) ? "" : reason;
 
     /// <param name="bytes">-1: unknown.</param>

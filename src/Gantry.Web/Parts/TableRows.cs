@@ -2,13 +2,15 @@ using Gantry.Web.Client;
 
 namespace Gantry.Web.Parts;
 
-/// <summary>The rows of a table, in the order and selection that its reader chose.</summary>
+/// <summary>The rows of a table, in the order and selection that the user chose.</summary>
 /// <remarks>
 /// Browsers interpret this code, and lists of thousands change several times a second: what was worked out for an item is kept,
 /// and only what is new is sorted.
 /// </remarks>
-/// <param name="keyOf">What identifies an item and orders the rows until the reader chooses a column.</param>
-/// <param name="textOf">In which the filter searches.</param>
+/// <param name="keyOf">
+/// Returns the key that identifies an item and orders the rows until the user chooses a column.
+/// </param>
+/// <param name="textOf">Returns the text that the filter searches.</param>
 public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> textOf)
     where T : class
 {
@@ -23,7 +25,7 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
 
     /// <param name="order">Null: by the key.</param>
     /// <param name="query">Words that all have to occur.</param>
-    /// <returns>At once for up to 100 items. The next call must wait for it.</returns>
+    /// <returns>Completes immediately for up to 100 items. Await it before the next call.</returns>
     public async Task<List<TableRow<T>>> ArrangeAsync(IReadOnlyCollection<T> items, TableSortOrder<T>? order, string query, TimeSlicer slicer)
     {
         var keepsPlaces = order == _order && items.Count > Many;
@@ -122,7 +124,7 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
     }
 }
 
-/// <summary>What the reader chose to sort by.</summary>
+/// <summary>The sort order that the user selected.</summary>
 public sealed record TableSortOrder<T>(Func<T, IComparable?> By, bool IsDescending);
 
 /// <summary>A row of a table: the same object as long as the table shows the item, whatever changes in it.</summary>

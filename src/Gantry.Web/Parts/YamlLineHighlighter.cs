@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Gantry.Web.Parts;
 
-/// <summary>Divides a line of YAML into pieces to colour. For the eye only: the server is what reads the file.</summary>
+/// <summary>Splits a line of YAML into tokens for syntax highlighting. Only the server parses the file.</summary>
 public static partial class YamlLineHighlighter
 {
     /// <returns>Pieces with their CSS class, which together are the line.</returns>

@@ -2,19 +2,20 @@ using System.Buffers.Binary;
 
 namespace Gantry.Worker.Dns;
 
+/// <summary>A cached reply from an upstream DNS resolver.</summary>
 /// <param name="Message">The reply as it came.</param>
 /// <param name="Ttls">The records' times to live in seconds, with their offsets in the message.</param>
-/// <param name="At">When it came, as a timestamp.</param>
+/// <param name="At">The timestamp at which the reply arrived.</param>
 internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, uint Seconds)> Ttls, long At, TimeSpan Lifetime)
 {
     private const int Truncated = 0x02;
     private const int Authoritative = 0x04;
 
-    // Somebody may be waiting for a name that he has just created.
+    // A user may be waiting for a newly created name to resolve.
     private static readonly TimeSpan LongestWithoutAnswer = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
 
-    /// <summary>What it takes in memory, about.</summary>
+    /// <summary>The approximate size in memory.</summary>
     public int Bytes => Message.Length + (Ttls.Count * sizeof(long)) + 300;
 
     /// <summary>Reads how long a reply may be used (RFC 2181 5.2, RFC 2308). Pure.</summary>
@@ -67,7 +68,7 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
         if (at > reply.Length)
             return false;
 
-        // Its last number says how long a missing name may be remembered.
+        // The last field of the SOA record is the TTL for negative caching.
         if (type == RecordType.Soa)
             ttl.Seconds = Math.Min(ttl.Seconds, TtlAt(reply, at - sizeof(uint)));
         return true;

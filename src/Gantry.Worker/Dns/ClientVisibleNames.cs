@@ -26,7 +26,7 @@ internal sealed class ClientVisibleNames
     public ExternalLookupPolicy Outside { get; private init; }
 
     /// <summary>The names that a container of a stack on these networks sees.</summary>
-    /// <param name="own">Names that lead to the container itself if they lead to nothing else.</param>
+    /// <param name="own">Names that resolve to the container itself if they have no other address.</param>
     public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, ExternalLookupPolicy outside, Dictionary<string, NameTarget[]>? own = null) =>
         new(networks, servers, stack, onlyFullNames: false, own)
         {
@@ -58,7 +58,9 @@ internal sealed class ClientVisibleNames
         return FirstWithAddress(found, _own?.GetValueOrDefault(name));
     }
 
-    /// <param name="targets">What <see cref="Find"/> gave: on a network with IPv6 the name may be that of another service.</param>
+    /// <param name="targets">
+    /// The result of <see cref="Find"/>: on a network with IPv6, the name may belong to another service.
+    /// </param>
     /// <returns>The IPv6 addresses of the same services.</returns>
     public IReadOnlyList<NameTarget> FindIpv6(string name, IReadOnlyList<NameTarget> targets) =>
         _ipv6?.Find(name) is { } found ? [.. found.Where(f => targets.Any(t => t.Service.Name == f.Service.Name && t.Service.Stack == f.Service.Stack && t.IsUnserved == f.IsUnserved))] : [];

@@ -18,7 +18,7 @@ internal static class DnsAnswerPolicy
     private static readonly DnsDecision NotImplemented = new DnsDecision.EmptyReply(ResponseCode.NotImplemented);
     private static readonly DnsDecision BadVersion = new DnsDecision.EmptyReply(ResponseCode.BadVersion);
 
-    /// <param name="view">What the client may see; null for an unknown client.</param>
+    /// <param name="view">The names visible to the client; null for an unknown client.</param>
     public static DnsDecision Decide(QueryParseResult reading, in DnsQuery query, ClientVisibleNames? view, NameTable names)
     {
         if (reading == QueryParseResult.NotAQuery)

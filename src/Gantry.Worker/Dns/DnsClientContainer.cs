@@ -3,10 +3,10 @@ using System.Net;
 namespace Gantry.Worker.Dns;
 
 /// <summary>
-/// A container of this node whose address alone does not tell how to answer it, or others: it is on more than one network, on
-/// one that is internal, that another stack owns or that has the same range on all nodes, or has a health check or its own DNS servers. The engine's resolver queries us
-/// from inside the container, so we see only the address that its routes choose towards our gateway address, and must look up
-/// its other networks by it.
+/// A container of this node whose address alone is not enough to answer its queries, or those of others: it is on more
+/// than one network, on one that is internal, that another stack owns or that has the same range on all nodes, or has a
+/// health check or its own DNS servers. The engine's resolver queries us from inside the container, so we see only the
+/// address that its routes choose towards our gateway address, and must look up its other networks by it.
 /// </summary>
 /// <param name="Addresses">All its addresses; any of them identifies it.</param>
 /// <param name="Networks">Ids of its networks, the preferred first: the first that has an address for a name answers.</param>
@@ -18,6 +18,9 @@ internal sealed record DnsClientContainer(IReadOnlyList<IPAddress> Addresses, IR
     /// <summary>Its stack, whose services have precedence over those of others with the same name. Null: none has.</summary>
     public string? Stack { get; init; }
 
-    /// <summary>Its service in <see cref="Stack"/>, whose names lead to itself while no replica is ready. Null: unknown.</summary>
+    /// <summary>
+    /// Its service in <see cref="Stack"/>, whose names resolve to the container itself while no replica is ready. Null:
+    /// unknown.
+    /// </summary>
     public string? Service { get; init; }
 }

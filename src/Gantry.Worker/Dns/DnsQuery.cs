@@ -7,7 +7,7 @@ namespace Gantry.Worker.Dns;
 /// <param name="Flags">The second 16-bit word of the header.</param>
 /// <param name="Name">Lower case, without the last dot; bytes that are not plain characters are written <c>\ddd</c>.</param>
 /// <param name="QuestionEnd">Offset in the packet where the question ends; it starts after the header.</param>
-/// <param name="PayloadBytes">The largest UDP reply that the client accepts; 512 when it did not say.</param>
+/// <param name="PayloadBytes">The largest UDP reply that the client accepts; 512 when it specifies none.</param>
 internal readonly record struct DnsQuery(
     ushort Id, ushort Flags, string Name, ushort Type, ushort Class, int QuestionEnd,
     bool HasEdns, byte EdnsVersion, bool DnssecOk, int PayloadBytes)

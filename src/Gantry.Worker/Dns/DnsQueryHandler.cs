@@ -36,7 +36,7 @@ internal sealed class DnsQueryHandler(
             return false;
         }
 
-        // An answer from memory costs little more than the decision not to give it.
+        // Answering from memory costs little more than rate-limiting the query.
         var isLimited = view is null || decision is DnsDecision.Forward;
         if (isLimited && !rates.TryTake(view is null ? Strangers : client))
         {

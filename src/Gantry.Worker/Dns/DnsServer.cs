@@ -219,6 +219,7 @@ internal sealed partial class DnsServer : BackgroundService
     }
 }
 
+/// <summary>The settings of the node's DNS server.</summary>
 /// <param name="Loopback">Address on which the host itself can query; null for none. Failing to bind it is only a warning.</param>
 /// <param name="ResolvConfPath">The file that lists the upstream resolvers; read again when it changes.</param>
 internal sealed record DnsSettings(IPEndPoint? Loopback, string ResolvConfPath)

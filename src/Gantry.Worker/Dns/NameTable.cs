@@ -97,14 +97,19 @@ internal sealed record DnsNetwork(string Id, IPNetwork Subnet, IReadOnlyList<Dns
     /// <summary>The stack that owns the network and has the containers that are not listed as clients. Null: an external network.</summary>
     public string? Stack { get; init; }
 
-    /// <summary>It gives its containers no way out. All of them are listed as clients, a moment after they have started.</summary>
+    /// <summary>
+    /// Whether the network denies its containers external access. All of them are listed as clients, a moment after
+    /// they have started.
+    /// </summary>
     public bool IsInternal { get; init; }
 
     /// <summary>The same network with its IPv6 subnet and addresses; null if it has none.</summary>
     public DnsNetwork? Ipv6 { get; init; }
 }
 
-/// <summary>Whether a client's questions about other names may leave the node. Questions can carry data out, too.</summary>
+/// <summary>
+/// Whether a client's queries for external names may leave the node. DNS queries can be used to exfiltrate data.
+/// </summary>
 internal enum ExternalLookupPolicy
 {
     Allowed,
@@ -112,7 +117,7 @@ internal enum ExternalLookupPolicy
     /// <summary>All its networks are internal, and its file names no DNS server.</summary>
     Denied,
 
-    /// <summary>It has just started on an internal network, and may be on others too.</summary>
+    /// <summary>The client has just started on an internal network, and may be on others too.</summary>
     Unknown,
 }
 
@@ -139,13 +144,13 @@ internal sealed record DnsServiceEntry(
 /// <param name="Slot">The part after the dot in <c>web.1</c>: the slot's number, or the node's name for a global service.</param>
 internal sealed record DnsReplicaAddress(string Slot, IPAddress Address);
 
-/// <summary>An address that a name leads to: of one replica, or the virtual address of a service.</summary>
+/// <summary>An address that a name resolves to: of one replica, or the virtual address of a service.</summary>
 /// <param name="Slot">Null: the address stands for the whole service.</param>
 internal sealed record NameTarget(DnsServiceEntry Service, string? Slot, IPAddress Address)
 {
     /// <summary>The virtual address of a service without a ready replica: connections to it are refused for now.</summary>
     public bool IsUnserved { get; init; }
 
-    /// <summary>A name that leads to this address alone.</summary>
+    /// <summary>A name that resolves to this address alone.</summary>
     public string HostName => $"{(Slot is null ? "" : $"{Slot}.")}{Service.Name}.{Service.Stack}.{NetworkNameIndex.Domain}";
 }

@@ -63,7 +63,7 @@ internal sealed class NetworkNameIndex
 
     public string? NameOf(IPAddress address) => _owners.GetValueOrDefault(address) ?? Ipv6?.NameOf(address);
 
-    // After all other names: `hostname: db` on the service db must not lead to replicas that are not ready.
+    // After all other names: `hostname: db` on the service db must not resolve to replicas that are not ready.
     private void AddHostnames(DnsServiceEntry service)
     {
         foreach (var same in service.Hostnames.GroupBy(h => h.Slot, h => new NameTarget(service, null, h.Address)).Where(h => !_full.ContainsKey(h.Key)))

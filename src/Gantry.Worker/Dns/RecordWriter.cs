@@ -67,7 +67,8 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
                 return;
             }
 
-            // All alike: a client that follows RFC 2782 takes any of them, others the first.
+            // All records have the same priority and weight: a client that follows RFC 2782 takes any of them, others
+            // the first.
             WriteHead(RecordType.Srv, ServiceBytes(host) - HeadBytes, PointerToQuestion);
             BinaryPrimitives.WriteUInt16BigEndian(_room[End..], 0);
             BinaryPrimitives.WriteUInt16BigEndian(_room[(End + 2)..], 1);

@@ -1,5 +1,6 @@
 namespace Gantry.Worker.Dns;
 
+/// <summary>The response code (RCODE) of a DNS message.</summary>
 internal enum ResponseCode : byte
 {
     NoError = 0,

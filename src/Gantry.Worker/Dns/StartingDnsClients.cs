@@ -1,8 +1,9 @@
 namespace Gantry.Worker.Dns;
 
 /// <summary>
-/// Containers that are starting on several networks. The engine tells their addresses only afterwards, and until then they are known
-/// by one subnet alone. A program such as nginx asks at once, and ends if it is told that a name of another network does not exist.
+/// Tracks containers that are starting on several networks. The engine reports their addresses only after the start;
+/// until then they are identified by a single subnet. Programs such as nginx query immediately, and exit if a name on
+/// another network does not resolve.
 /// </summary>
 internal sealed class StartingDnsClients(TimeProvider time)
 {

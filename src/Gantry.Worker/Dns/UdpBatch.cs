@@ -74,7 +74,8 @@ internal sealed unsafe partial class UdpBatch : IDisposable
                 Point(count++, i, ReplyOf(i), _replyBytes[i]);
         }
 
-        // It stops at a client that cannot be reached (container or bridge removed). This must not affect the others.
+        // Sending stops at a client that cannot be reached (container or bridge removed). This must not affect the
+        // others.
         for (var sent = 0; sent < count;)
             sent += Math.Max(1, SendMessages(socket.SafeHandle, _messages + sent, (uint)(count - sent), DontWait));
     }

@@ -34,7 +34,7 @@ internal sealed class UdpQueryListener(Socket socket, DnsQueryHandler resolver, 
         }
         catch (SocketException)
         {
-            // Linux says that the socket has no peer, and wakes its reader all the same.
+            // Linux reports that the socket is not connected, but still wakes the reader.
         }
     }
 

@@ -2,25 +2,22 @@ using System.Net;
 
 namespace Gantry.Worker.Dns;
 
-/// <summary>
-/// Remembers what upstream resolvers replied, for as long as the reply allows, and asks once for several clients that
-/// want the same at the same time.
-/// </summary>
+/// <summary>Caches upstream replies for their TTL, and combines identical concurrent queries into one.</summary>
 internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeProvider time)
 {
-    /// <summary>The most that replies take, in bytes: some ten thousand of the usual size.</summary>
+    /// <summary>The maximum cache size in bytes: roughly ten thousand typical replies.</summary>
     public const int MostBytes = 4 << 20;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<UpstreamReplyCacheKey, TaskCompletionSource<UpstreamQueryResult>> _asked = [];
 
-    // Two generations: what was not used while the younger one filled up goes with the older one. That keeps what is
-    // in use as well as a list ordered by use, without its bookkeeping.
+    // Two generations: entries that are not used while the young one fills are evicted with the old one. This
+    // approximates LRU without its bookkeeping.
     private Dictionary<UpstreamReplyCacheKey, CachedReply> _young = [];
     private Dictionary<UpstreamReplyCacheKey, CachedReply> _old = [];
     private int _youngBytes;
 
-    /// <summary>What replies take now, in bytes.</summary>
+    /// <summary>The current size of the cached replies, in bytes.</summary>
     public int Bytes
     {
         get
@@ -121,7 +118,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     private sealed record UpstreamQueryResult(byte[]? Reply, bool IsAbandoned);
 }
 
-/// <summary>What a reply depends on besides time.</summary>
-/// <param name="Flags">Those of the query that upstreams get.</param>
-/// <param name="Servers">Those that are asked, in order.</param>
+/// <summary>The inputs that determine an upstream reply.</summary>
+/// <param name="Flags">The query flags that are forwarded upstream.</param>
+/// <param name="Servers">The upstream servers to query, in order.</param>
 internal readonly record struct UpstreamReplyCacheKey(string Name, ushort Type, ushort Flags, bool HasEdns, bool DnssecOk, string Servers);

@@ -12,7 +12,10 @@ namespace Gantry.Worker.Docker;
 /// </summary>
 internal sealed class ContainerAddressAllocator(IEngine engine)
 {
-    /// <summary>Where the search goes on in each range: the next container gets another address, even before the engine lists the last.</summary>
+    /// <summary>
+    /// Where the search continues in each range: the next container gets another address, even before the engine lists
+    /// the last.
+    /// </summary>
     private readonly Dictionary<IPNetwork, UInt128> _next = [];
 
     /// <returns>The attachment with addresses of its own where the network has fixed ones or blocks, otherwise unchanged.</returns>

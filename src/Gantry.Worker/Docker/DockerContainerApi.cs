@@ -4,6 +4,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
 
+/// <summary>Calls the container endpoints of the Docker Engine API.</summary>
 internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContainerApi
 {
     public async Task<CreateContainerResponse> CreateAsync(
@@ -89,7 +90,7 @@ internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContain
     public async IAsyncEnumerable<OutputFrame> LogsAsync(
         string container, ContainerLogQuery query, [EnumeratorCancellation] CancellationToken ct)
     {
-        // The response itself does not say whether it has frames.
+        // The response itself does not indicate whether it has frames.
         var tty = (await InspectAsync(container, ct)).Config.Tty is true;
         var path = EngineApiPath.Of("containers", container, "logs")
             .With("follow", query.Follow)

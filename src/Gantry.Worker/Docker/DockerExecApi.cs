@@ -3,6 +3,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
 
+/// <summary>Calls the exec endpoints of the Docker Engine API.</summary>
 internal sealed class DockerExecApi(EngineHttpClient http) : IEngineExecApi
 {
     public async Task<string> CreateAsync(string container, CreateExecRequest body, CancellationToken ct)

@@ -5,6 +5,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
 
+/// <summary>Calls the image endpoints of the Docker Engine API.</summary>
 internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineImageApi
 {
     public Task<ImageDetails> InspectAsync(string image, CancellationToken ct) => http.SendAsync(
@@ -54,7 +55,8 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
     {
         var call = new EngineCallDescription("load an image");
 
-        // It responds only after it has read the whole archive, however long that takes: the archive has its own timeout.
+        // The engine responds only after it has read the whole archive, however long that takes: the archive has its
+        // own timeout.
         using var content = new UnnamedImageArchive(archive, call);
         await using var stream = await http.OpenAsync(
             call, HttpMethod.Post, EngineApiPath.Of("images", "load").With("quiet", true), new EngineRequestBody(content), Timeout.InfiniteTimeSpan, http.Deadlines.PullSilence, ct);

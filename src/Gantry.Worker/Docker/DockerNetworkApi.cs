@@ -2,6 +2,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
 
+/// <summary>Calls the network endpoints of the Docker Engine API.</summary>
 internal sealed class DockerNetworkApi(EngineHttpClient http) : IEngineNetworkApi
 {
     public async Task<string> CreateAsync(CreateNetworkRequest body, CancellationToken ct)

@@ -3,6 +3,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
 
+/// <summary>Calls the volume endpoints of the Docker Engine API.</summary>
 internal sealed class DockerVolumeApi(EngineHttpClient http) : IEngineVolumeApi
 {
     public Task<VolumeDetails> CreateAsync(CreateVolumeRequest body, CancellationToken ct) => http.SendAsync(

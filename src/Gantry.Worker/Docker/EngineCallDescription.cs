@@ -6,7 +6,7 @@ internal readonly record struct EngineCallDescription(string Operation, string? 
 
 /// <summary>Timeouts for calls to the engine.</summary>
 /// <param name="Ping">Short: a ping only checks whether the engine hangs.</param>
-/// <param name="Call">For every call that is not a stream; a stop adds its grace period.</param>
+/// <param name="Call">The timeout for every call that is not a stream; a stop adds its grace period.</param>
 /// <param name="PullSilence">
 /// Between two progress lines of a pull. Long, because the engine itself handles registry timeouts (it retries five
 /// times), and extracting a big layer on a slow disk gives no progress for tens of seconds.
@@ -17,8 +17,8 @@ internal sealed record EngineTimeouts(TimeSpan Ping, TimeSpan Call, TimeSpan Pul
         new(Ping: TimeSpan.FromSeconds(5), Call: TimeSpan.FromSeconds(30), PullSilence: TimeSpan.FromMinutes(5));
 
     /// <summary>
-    /// For a start, which the engine abandons with its caller, so that the task fails. It mounts the volumes, and an NFS server
-    /// that has just restarted makes its clients wait for 90 s.
+    /// The timeout for a start. The engine aborts a start if its caller disconnects, which fails the task. A start
+    /// mounts the volumes, and an NFS server that has just restarted makes its clients wait for 90 s.
     /// </summary>
     public TimeSpan Start => 4 * Call;
 }

@@ -209,8 +209,8 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         return newest;
     }
 
-    // Engines drop old versions: 29 refuses everything below 1.44. A ping does not tell the oldest one, so an engine that is
-    // newer than Gantry is asked for it.
+    // Engines drop old versions: 29 refuses everything below 1.44. A ping does not report the oldest one, so an engine
+    // that is newer than Gantry is asked for it.
     private async Task<EngineApiVersion> OurNewestAsync(EngineCallDescription call, CancellationToken ct)
     {
         using var response = await SendAsync(_calls, call, Request(HttpMethod.Get, "/version", body: null), ct);
@@ -252,7 +252,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         }
     }
 
-    /// <param name="Offered">What the engine's ping said: the newest version that it supports.</param>
+    /// <param name="Offered">The newest version that the engine supports, from its ping response.</param>
     private sealed record NegotiatedVersion(EngineApiVersion Version, string? Offered);
 }
 

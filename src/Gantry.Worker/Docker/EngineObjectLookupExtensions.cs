@@ -3,6 +3,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
 
+/// <summary>Looks up engine objects that may not exist.</summary>
 internal static class EngineObjectLookupExtensions
 {
     extension(IEngineImageApi images)

@@ -23,7 +23,7 @@ internal static class ExternalNetworkInspector
         return new ExternalNetworkSubnet($"{range}", $"{gateway}", network.Internal);
     }
 
-    /// <returns>Why a task cannot join the network, for people; null if it can.</returns>
+    /// <returns>Why a task cannot join the network, for display; null if it can.</returns>
     public static string? Problem(NetworkDetails network)
     {
         const string Advice = "DNS and published ports need a bridge network with an IPv4 subnet";

@@ -32,6 +32,8 @@ internal interface IEngineImageApi
 
     /// <summary>Creates an image from an archive of <see cref="SaveAsync"/>, which it reads to the end. Names in the archive are ignored.</summary>
     /// <returns>Its id, which engines with another image store compute differently.</returns>
-    /// <exception cref="EngineException">It is no such archive, or it lacks a layer that is not here either.</exception>
+    /// <exception cref="EngineException">
+    /// The archive is invalid, or lacks a layer that the engine does not have either.
+    /// </exception>
     Task<string> LoadAsync(Stream archive, CancellationToken ct);
 }

@@ -5,7 +5,9 @@ namespace Gantry.Worker.Docker;
 /// <summary>Calls about named volumes.</summary>
 internal interface IEngineVolumeApi
 {
-    /// <summary>Returns an existing volume of that name and driver unchanged: its labels tell who created it.</summary>
+    /// <summary>
+    /// Returns an existing volume of that name and driver unchanged: its labels identify its creator.
+    /// </summary>
     Task<VolumeDetails> CreateAsync(CreateVolumeRequest body, CancellationToken ct);
 
     Task<VolumeDetails> InspectAsync(string volume, CancellationToken ct);

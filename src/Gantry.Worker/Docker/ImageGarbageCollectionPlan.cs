@@ -3,7 +3,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
 
-/// <summary>What image collection does next. Pure.</summary>
+/// <summary>The next steps of image garbage collection. Pure.</summary>
 /// <param name="Gone">Images in the worker's memory that are no longer on the engine.</param>
 /// <param name="Used">Images that a container or a kept revision needs.</param>
 /// <param name="ToRemove">Least recently used first.</param>

@@ -139,6 +139,7 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
     }
 }
 
+/// <summary>The result of fetching an image from another node.</summary>
 /// <param name="Id">The image's id here; null when no node can send it.</param>
 /// <param name="Problem">Why there is none.</param>
 internal sealed record ImageFetchResult(string? Id, string? Problem);

@@ -2,7 +2,10 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Docker;
 
-/// <summary>An image archive while it arrives: reports progress, and ends with an error if the sender is silent for too long.</summary>
+/// <summary>
+/// An image archive while it arrives: reports progress, and ends with an error if the sender sends nothing for too
+/// long.
+/// </summary>
 internal sealed class IncomingImageArchive(Stream blocks, string name, long bytes, TimeSpan silence, Action<string> progress, TimeProvider time) : UnseekableStream
 {
     private const int Mebibyte = 1 << 20;
@@ -10,7 +13,9 @@ internal sealed class IncomingImageArchive(Stream blocks, string name, long byte
     private long _received;
     private long _told = -1;
 
-    /// <summary>Why the archive is incomplete. The engine, which reads it, would only say that it is no archive.</summary>
+    /// <summary>
+    /// Why the archive is incomplete. The engine, which reads it, would only report an invalid archive.
+    /// </summary>
     public WorkerConnectionException? Failure { get; private set; }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)

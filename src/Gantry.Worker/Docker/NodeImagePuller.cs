@@ -26,7 +26,7 @@ internal sealed partial class NodeImagePuller(
 
     /// <summary>Returns the image on this node. If it is missing, it is pulled, or sent by a node that has it.</summary>
     /// <param name="container">Has the pull policy, and the image's name.</param>
-    /// <param name="progress">Called from time to time with the pull's progress, for people.</param>
+    /// <param name="progress">Called from time to time with the pull's progress, for display.</param>
     /// <param name="content">An image of the same name and with this content is as good as the one with the id.</param>
     /// <exception cref="EngineException">The image is not on this node and cannot be pulled.</exception>
     public async Task<ImageDetails> EnsureAsync(string image, ContainerSpec container, Action<string> progress, CancellationToken ct, string? content = null)
@@ -126,8 +126,8 @@ internal sealed partial class NodeImagePuller(
         }
         else if (await FetchAsync(wanted, isOnlyIfLocal: true, progress, ct) is not null)
         {
-            // No node has an image of this name that comes from no registry. Otherwise, whoever takes its name in a public
-            // registry could decide what runs here.
+            // No node has an image of this name that comes from no registry. Otherwise, anyone who registers its name
+            // in a public registry could decide what runs here.
             await PullOrFetchAsync(wanted, progress, ct);
         }
 
@@ -215,6 +215,7 @@ internal sealed partial class NodeImagePuller(
     private partial void LogPulled(string image);
 }
 
+/// <summary>An image that a task needs on this node.</summary>
 /// <param name="Image">Reference or id.</param>
 /// <param name="Container">Has the pull policy, and the image's name.</param>
 /// <param name="Content">See <see cref="ImageContentHash"/>; null while unknown.</param>

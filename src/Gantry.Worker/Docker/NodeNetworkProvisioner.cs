@@ -24,7 +24,7 @@ internal sealed class NodeNetworkProvisioner(
     private readonly SemaphoreSlim _one = new(1, 1);
     private readonly ChangeSignal _made = new();
 
-    // With the range that each was found or made with: a network that is assigned anew may get another.
+    // Stores the range that each network was found or created with: a network that is assigned anew may get another.
     private readonly Dictionary<string, string?> _ready = [];
     private readonly HashSet<string> _dropped = [];
     private readonly ContainerAddressAllocator _addresses = new(engine);
@@ -33,7 +33,7 @@ internal sealed class NodeNetworkProvisioner(
     private volatile Dictionary<string, AssignedNetwork> _assigned = [];
     private volatile Dictionary<string, ExternalNetworkSubnet>? _external;
 
-    /// <summary>Returns the names of the interfaces through which containers of other nodes call.</summary>
+    /// <summary>Returns the names of the interfaces through which containers of other nodes connect.</summary>
     public Func<IReadOnlyList<string>> Entries { get; init; } = () => [];
 
     /// <summary>Ranges that were assigned but cannot be used.</summary>
@@ -70,8 +70,9 @@ internal sealed class NodeNetworkProvisioner(
     }
 
     /// <summary>
-    /// Whether an address on the network does not tell whose it is: other nodes have the same range, or other stacks than the one
-    /// given may have containers there. On an internal one it does not tell whether the container has a way out.
+    /// Whether an address on the network is not enough to identify its owner: other nodes have the same range, or other
+    /// stacks may have containers there. On an internal network, the address does not show whether the container has
+    /// external access.
     /// </summary>
     public bool IsAmbiguous(string network, string stack) =>
         _assigned.GetValueOrDefault(network) is { } assigned && (assigned.Spec.External || assigned.Spec.Internal || assigned.Spec.Subnet is not null || assigned.Stack != stack);
@@ -101,7 +102,10 @@ internal sealed class NodeNetworkProvisioner(
         }
     }
 
-    /// <summary>Completes when the next network is created. Until the manager hears of it, it cannot compare it with the file's.</summary>
+    /// <summary>
+    /// Completes when the next network is created. The manager cannot compare a network with the file until it is
+    /// reported.
+    /// </summary>
     public Task NextMade => _made.Next;
 
     /// <summary>Lists the engine's current networks in one call.</summary>
@@ -113,7 +117,7 @@ internal sealed class NodeNetworkProvisioner(
         var networks = await engine.Networks.ListAsync(EngineObjectFilter.None, ct);
 
         // A network of ours that is no longer assigned still occupies its range until its last container is gone.
-        // Before the first assignment nobody can tell which those are.
+        // Before the first assignment those cannot be identified.
         var ours = networks.Where(n => IsOurs(n) && (!_hasAssignment || _assigned.ContainsKey(n.Name))).SelectMany(n => n.Addressing.Ranges()).ToHashSet();
         var others = networks.SelectMany(n => n.Addressing.Ranges());
         return new NodeNetworkList(
@@ -146,8 +150,8 @@ internal sealed class NodeNetworkProvisioner(
                 _ready.Remove(network);
         }
 
-        // One at a time: the engine creates duplicates when asked for the same name concurrently. Whoever waited finds
-        // it created.
+        // One at a time: the engine creates duplicates when asked for the same name concurrently. Later callers find
+        // the existing network.
         await _one.WaitAsync(ct);
         try
         {
@@ -216,7 +220,7 @@ internal sealed class NodeNetworkProvisioner(
 
     public void Dispose() => _one.Dispose();
 
-    // As it is assigned and as it is here, either of which may have changed since the deploy.
+    // Checks both the assigned spec and the existing network: either may have changed since the deploy.
     private void RequirePlain(string network, List<NetworkDetails> made)
     {
         if (_assigned.GetValueOrDefault(network)?.Spec is { } spec && (spec.External || made.Select(n => NetworkCreateRequestMapper.SpecOf(n, spec)).Append(spec).Any(HostPrivilegeDetector.ReachesOut)))
@@ -243,7 +247,7 @@ internal sealed class NodeNetworkProvisioner(
         }
         catch (EngineException inUse) when (inUse.Failure == EngineFailureReason.Refused)
         {
-            // Somebody else removed it, or one of their containers is still on it.
+            // Another client removed the network, or a foreign container is still attached.
         }
     }
 
@@ -325,7 +329,7 @@ internal sealed class NodeNetworkProvisioner(
         }
     }
 
-    // Engines since 28 drop, before any rule of ours, what comes from outside for a container's own address.
+    // Since version 28, the engine drops external packets for a container's own address before our rules run.
     private async Task<IReadOnlyList<string>> TrustedAsync(CancellationToken ct) =>
         EngineApiVersion.Parse((await engine.VersionAsync(ct)).ApiVersion) >= FirstWithTrustedInterfaces ? Entries() : [];
 

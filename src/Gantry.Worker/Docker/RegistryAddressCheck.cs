@@ -6,9 +6,9 @@ using Gantry.Model.Services;
 namespace Gantry.Worker.Docker;
 
 /// <summary>
-/// Keeps an image's name from making the engine send requests where its author cannot: to a link-local address, where the machine's
-/// provider may hand out credentials, or to the node's loopback under a name that does not say so. The manager decides who may use
-/// a name that does.
+/// Prevents an image name from making the engine send requests to a link-local address, where a cloud provider may
+/// serve credentials, or to the node's loopback under a disguised name. The manager decides who may use explicit
+/// loopback names.
 /// </summary>
 internal static class RegistryAddressCheck
 {

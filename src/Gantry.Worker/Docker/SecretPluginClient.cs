@@ -67,13 +67,16 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
     }
 }
 
+/// <summary>The response of a secret provider plug-in.</summary>
 /// <remarks>Its <c>DoNotReuse</c> is not read: the plug-in is asked again for every task.</remarks>
 internal sealed record SecretProviderResponse(byte[]? Value, string? Err);
 
 /// <summary>The response to <c>GET /plugins/NAME/json</c>.</summary>
 internal sealed record PluginDetails(string Id, bool Enabled, PluginConfig Config);
 
+/// <summary>The configuration of an engine plug-in.</summary>
 internal sealed record PluginConfig(PluginInterface Interface);
 
+/// <summary>The interface types and the socket of an engine plug-in.</summary>
 /// <param name="Socket">File name, in the plug-in's own folder of sockets.</param>
 internal sealed record PluginInterface(IReadOnlyList<string>? Types, string Socket);

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Worker.Docker;
 
-/// <summary>What a plug-in is told about the secret and the task that needs it.</summary>
+/// <summary>The request that describes a secret and its task to a plug-in.</summary>
 /// <remarks>source: swarmkit manager/drivers/secrets.go, <c>SecretsProviderRequest</c></remarks>
 internal sealed record SecretProviderRequest(
     string SecretName,

@@ -31,7 +31,7 @@ internal sealed class SharedImageArchive : IDisposable
     {
         while (true)
         {
-            // Whether it is complete is asked before how long it is, or its last part could be missed.
+            // Check for completion before reading the length, or the last part could be missed.
             var (grown, isWhole) = (_grown.Next, _writing.IsCompleted);
             if (Volatile.Read(ref _written) - position is > 0 and var left)
                 return RandomAccess.Read(_file, buffer.Span[..(int)Math.Min(buffer.Length, left)], position);
@@ -45,7 +45,7 @@ internal sealed class SharedImageArchive : IDisposable
         }
     }
 
-    /// <summary>Nobody reads it any more. If the engine has not finished it, writing it fails unseen.</summary>
+    /// <summary>Stops reading. If the engine has not finished writing, the write fails silently.</summary>
     public void Dispose()
     {
         _ended.Cancel();

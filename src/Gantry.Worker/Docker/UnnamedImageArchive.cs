@@ -9,8 +9,8 @@ using System.Text.RegularExpressions;
 namespace Gantry.Worker.Docker;
 
 /// <summary>
-/// An image archive without the names in it, which the engine would take from the images that have them. Only the files that make up an
-/// image are passed on, under headers of our own, so the engine cannot read the archive differently than we did.
+/// An image archive with its tags removed, because loading them would untag existing images. Only the files that make
+/// up an image are passed on, with rewritten headers, so the engine cannot parse the archive differently than we did.
 /// </summary>
 /// <remarks>source: moby image/tarexport/load.go; containerd core/images/archive/importer.go</remarks>
 internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDescription call) : HttpContent

@@ -12,7 +12,7 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
 
     private readonly HttpClient _http = new(new SocketsHttpHandler
     {
-        // Each time the newest process.
+        // Do not reuse connections, so that each request reaches the newest process.
         PooledConnectionLifetime = TimeSpan.Zero,
         ConnectCallback = async (_, ct) =>
         {

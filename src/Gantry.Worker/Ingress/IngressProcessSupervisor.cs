@@ -33,7 +33,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     private readonly Lock _lock = new();
     private readonly ChangeSignal _applied = new();
 
-    // Null until a manager has said what it should be: what runs stays as it is.
+    // Null until a manager sends a configuration; a running ingress is left unchanged until then.
     private volatile IngressConfig? _wanted;
     private (long Version, long Since)? _pending;
     private volatile string? _sentHash;
@@ -42,16 +42,16 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     private Process? _keeper;
     private string? _missing;
 
-    /// <summary>Why requests do not reach it, for people; null if they do, or if it is not needed.</summary>
+    /// <summary>Why requests do not reach it, for display; null if they do, or if it is not needed.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>What it has answered since its process started.</summary>
+    /// <summary>The traffic that the ingress has served since its process started.</summary>
     public IReadOnlyList<ServiceIngressTraffic> Traffic { get; private set; } = [];
 
     /// <summary>Completes when <see cref="AppliedOf"/> may have grown.</summary>
     public Task AppliedChange => _applied.Next;
 
-    /// <param name="version">Of the assignments that brought it.</param>
+    /// <param name="version">The version of the assignments that contained the configuration.</param>
     public void Follow(IngressConfig config, long version)
     {
         lock (_lock)
@@ -71,7 +71,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
             return _pending is var (first, since) && time.GetElapsedTime(since) < LongestDelay ? Math.Min(version, first - 1) : version;
     }
 
-    /// <summary>Asks the process where it leads requests.</summary>
+    /// <summary>Queries the ingress process for its current backends.</summary>
     /// <returns>No services and no problem if this node needs no ingress.</returns>
     public async Task<(IReadOnlyList<IngressBackendService> Services, string? Problem)> ReadAsync(CancellationToken ct)
     {
@@ -109,7 +109,10 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         _applied.Raise();
     }
 
-    /// <summary>Until something changes: also when the keeper ends, or requests would be refused for up to a second more.</summary>
+    /// <summary>
+    /// Waits for a change, including the exit of the supervisor process. Otherwise requests would be refused for up to
+    /// a second longer.
+    /// </summary>
     private async Task WaitAsync(TimeSpan longest, CancellationToken ct)
     {
         using var due = new CancellationTokenSource(longest, time);
@@ -129,7 +132,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         base.Dispose();
     }
 
-    /// <returns>Whether the ingress is as wanted, or will not be without something else changing.</returns>
+    /// <returns>Whether the ingress is in the desired state, or cannot reach it until something else changes.</returns>
     private async Task<bool> IsAsync(IngressConfig wanted, CancellationToken ct)
     {
         if (!settings.IsOn || wanted.Services.Count == 0)
@@ -173,7 +176,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         FindKeeper();
         if (!File.Exists(folder.Addresses) || await File.ReadAllTextAsync(folder.Addresses, ct) != $"{settings}")
         {
-            // This worker was started with other ones than the last.
+            // This worker was started with different listen addresses than the previous one.
             _ = IsEnded();
             return false;
         }
@@ -183,7 +186,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         Traffic = status.Traffic;
         if (status.Program != Program && folder.Keeper is { } keeper && _told != keeper)
         {
-            // Once for each keeper: if the new program does not start, the old one goes on.
+            // Once per supervisor process: if the new binary fails to start, the old one keeps running.
             _told = keeper;
             LogReplaced();
             IngressRuntimeFolder.Link(folder.Program, Environment.ProcessPath ?? "");
@@ -193,7 +196,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         return status.Config == _sentHash;
     }
 
-    /// <summary>Another worker may have started it.</summary>
+    /// <summary>Finds the supervisor process, which a previous worker may have started.</summary>
     private void FindKeeper()
     {
         if (_keeper is { HasExited: false } || folder.Keeper is not { } running)
@@ -212,7 +215,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
 
     private void Start()
     {
-        // The keeper before this one has removed it.
+        // The previous supervisor process removed the folder.
         Directory.CreateDirectory(folder.Path, OwnerOnly);
         IngressRuntimeFolder.Link(folder.Program, Environment.ProcessPath ?? "");
         File.WriteAllText(folder.Addresses, $"{settings}");
@@ -221,7 +224,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
             arguments.AddRange([option, address]);
         _keeper?.Dispose();
 
-        // Not the worker's own streams: whoever reads those would wait until the ingress ends too.
+        // Do not inherit the worker's streams: their reader would block until the ingress exits too.
         _keeper = Process.Start(new ProcessStartInfo(folder.Program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true });
         LogStarted(_keeper?.Id ?? 0);
     }

@@ -5,7 +5,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Ingress;
 
-/// <summary>Adds to a configuration what the manager only gives on request: private keys and passwords. They stay in memory.</summary>
+/// <summary>
+/// Adds private keys and passwords, which the manager sends only on request, to a configuration. They stay in memory.
+/// </summary>
 internal sealed class IngressSecretResolver(Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> fetch)
 {
     private Dictionary<(SecretKind Kind, string Name, int Version, string? Fingerprint), string> _known = [];
@@ -33,7 +35,7 @@ internal sealed class IngressSecretResolver(Func<SecretKind, string, int, Cancel
                 }
                 catch (Exception failure) when (failure is not OperationCanceledException || !ct.IsCancellationRequested)
                 {
-                    // The manager is away, its secrets are locked, or there is a newer version by now.
+                    // The manager is unreachable, its secrets are locked, or there is a newer version by now.
                     missing = $"Could not get the {SecretKindNames.Of(kind)} {name}: {failure.Message}";
                 }
             }

@@ -47,7 +47,7 @@ internal static class ConntrackTable
     /// minutes. The engine deletes them by the client's address and port once the container has stopped, and so cuts the new
     /// connection of a client that was given the same port again: one in some ten thousand while a busy service is updated.
     /// </summary>
-    /// <param name="container">It must not get new connections any more.</param>
+    /// <param name="container">A container that must no longer receive new connections.</param>
     /// <returns>
     /// Whether a client is still connecting: on a busy machine its first packet can be on its way to the container for longer than
     /// new rules take.
@@ -74,7 +74,10 @@ internal static class ConntrackTable
         return isConnecting;
     }
 
-    /// <summary>Whether a client that our rules led to one of the containers waits for its first answer. False if the kernel does not tell.</summary>
+    /// <summary>
+    /// Whether a client routed to one of the containers is waiting for its first reply. False if the kernel does not
+    /// provide this information.
+    /// </summary>
     public static bool IsAnyConnecting(IReadOnlySet<IPAddress> containers)
     {
         try

@@ -7,8 +7,9 @@ using Gantry.Worker.Networking.Mesh;
 namespace Gantry.Worker.Networking;
 
 /// <summary>
-/// What the kernel needs for the IPv6 subnets of this node's networks. Each is the same on all nodes and holds the virtual addresses of
-/// its services, so a container always calls from the subnet that it calls to, and that is the whole rule of isolation. Pure.
+/// The desired kernel configuration for the IPv6 subnets of this node's networks. Each subnet is the same on all nodes
+/// and contains its services' virtual addresses, so isolation needs only one rule: source and destination must be in
+/// the same subnet. Pure.
 /// </summary>
 /// <param name="Mesh">Null when no other node can be reached.</param>
 internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, AppliedMeshConfig? Mesh)

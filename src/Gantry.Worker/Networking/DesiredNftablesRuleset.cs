@@ -24,7 +24,7 @@ internal sealed record DesiredNftablesRuleset(IReadOnlyList<PortRoute> Routes, I
 
     public bool IsEmpty => Routes.Count == 0 && ContainerSubnets.Count == 0;
 
-    /// <summary>All containers to which new connections may be led.</summary>
+    /// <summary>All containers to which new connections may be routed.</summary>
     public IEnumerable<IPAddress> Backends => Routes.SelectMany(r => r.Backends).Select(b => b.Address).Concat(Virtual.All.SelectMany(v => v.Backends));
 }
 

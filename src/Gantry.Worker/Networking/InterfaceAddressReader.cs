@@ -12,7 +12,7 @@ internal static class InterfaceAddressReader
     /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
     public static IReadOnlyList<string> Read() => [.. HostInterfaces.Select(i => (i.Name, Addresses: Of(i))).OrderBy(i => i.Name, StringComparer.Ordinal).SelectMany(i => i.Addresses)];
 
-    /// <summary>Names of the interfaces that lead out of this machine.</summary>
+    /// <summary>The names of this machine's external interfaces.</summary>
     /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
     public static IReadOnlyList<string> Interfaces() => [.. HostInterfaces.Select(i => (i.Name, IsOut: Of(i).Count > 0)).Where(i => i.IsOut).Select(i => i.Name).Order(StringComparer.Ordinal)];
 

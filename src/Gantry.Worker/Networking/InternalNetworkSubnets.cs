@@ -4,6 +4,7 @@ using Gantry.Worker.Dns;
 
 namespace Gantry.Worker.Networking;
 
+/// <summary>The subnets of an internal network.</summary>
 /// <param name="Own">The network's subnet on this node.</param>
 /// <param name="Parts">Its subnets on all nodes, this one included.</param>
 internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<string> Parts)
@@ -11,8 +12,8 @@ internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<strin
     private const string Anywhere = "0.0.0.0/0";
 
     /// <summary>
-    /// What its containers may reach because of their other networks, CIDR. The engine does not know that this one is internal, and
-    /// may give them their default route on it.
+    /// The ranges that its containers may reach because of their other networks, CIDR. The engine does not know that
+    /// this one is internal, and may give them their default route on it.
     /// </summary>
     public IReadOnlyList<(IPAddress From, string To)> Exits { get; init; } = [];
 

@@ -11,7 +11,10 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
     /// <summary>The parts of the subnet that are on other nodes.</summary>
     public IReadOnlyList<(IPNetwork Block, MeshNode Node)> Remote { get; init; } = [];
 
-    /// <summary>If it is internal: its containers that have a way out on another network, as in <see cref="InternalNetworkSubnets.Exits"/>.</summary>
+    /// <summary>
+    /// If it is internal: its containers that have external access on another network, as in
+    /// <see cref="InternalNetworkSubnets.Exits"/>.
+    /// </summary>
     public IReadOnlyList<IPAddress>? Exits { get; init; }
 
     /// <summary>The file asks the engine to let others call its containers by their addresses.</summary>
@@ -40,13 +43,13 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
             yield return $"ip6 saddr {Subnet} ip6 daddr {{ {string.Join(", ", Virtual.Select(v => v.Address))} }} reject with icmpv6 type port-unreachable";
         yield return $"ip6 saddr {Subnet} ip6 daddr {Subnet} {NftablesScriptBuilder.SetMark} accept";
 
-        // The engine translates what comes for ports with `mode: host`.
+        // The engine translates incoming packets for ports with `mode: host`.
         if (!IsRouted)
             yield return $"ip6 daddr {Subnet} ct status & dnat == 0 drop";
     }
 
-    // Between nodes containers keep their addresses, which the engine would replace. A replica on the caller's own bridge would
-    // answer past the translation.
+    // Between nodes containers keep their addresses, which the engine would replace. A replica on the caller's own
+    // bridge would bypass the translation in its reply.
     public IEnumerable<string> Sources()
     {
         if (Remote.Count > 0)

@@ -13,7 +13,7 @@ internal sealed class Ipv6NetworkReconciler(string table)
 {
     private readonly IptablesForwardRule _forward = new(table, "ip6tables");
 
-    /// <summary>Tells our routes and our address from those of others: IPv6 has no labels.</summary>
+    /// <summary>Distinguishes our routes and our address from those of others: IPv6 has no labels.</summary>
     private readonly string _metric = $"{2000 + (StableHash.Of(table) % 1_000_000)}";
 
     private string? _script;
@@ -25,7 +25,7 @@ internal sealed class Ipv6NetworkReconciler(string table)
     private bool _isRemoved;
 
     /// <param name="isCompared">Whether to read the kernel's state even if nothing new is wanted.</param>
-    /// <returns>Whether something was repaired that somebody else had changed.</returns>
+    /// <returns>Whether a change by another process was repaired.</returns>
     /// <exception cref="NetworkingException">A tool is missing or was refused.</exception>
     public async Task<bool> ApplyAsync(DesiredIpv6Networks wanted, bool isCompared, CancellationToken ct)
     {
@@ -36,7 +36,7 @@ internal sealed class Ipv6NetworkReconciler(string table)
             return false;
         }
 
-        // The rules come first: they guard what the routes lead to.
+        // Apply the rules first: they protect the destinations of the routes.
         _isRemoved = false;
         var isRepaired = await ApplyRulesAsync(wanted.Script(table), isCompared, ct);
         ForgetStaleFlows(wanted);
@@ -118,7 +118,7 @@ internal sealed class Ipv6NetworkReconciler(string table)
 
     private Task<string?> ListAsync(CancellationToken ct) => NftablesCommandResult.ListAsync($"ip6 {table}", ct);
 
-    /// <summary>How packets find their next hop, each entry in the words of the command <c>ip</c>.</summary>
+    /// <summary>How packets find their next hop, each entry in the syntax of the command <c>ip</c>.</summary>
     private sealed record Neighbourhood(HashSet<string> Bridges, HashSet<string> Addresses, HashSet<string> Routes, HashSet<string> Proxies)
     {
         public static Neighbourhood Of(DesiredIpv6Networks wanted)

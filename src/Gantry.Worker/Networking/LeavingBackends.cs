@@ -4,8 +4,9 @@ using Gantry.Worker.Networking.Mesh;
 namespace Gantry.Worker.Networking;
 
 /// <summary>
-/// The containers on other nodes that this node's rules led to until a moment ago. Their own node cannot see a client whose first
-/// packet is still on its way, or was lost and will be sent again; this one can. Not for concurrent use.
+/// The containers on other nodes that this node's rules routed to until a moment ago. Their own node cannot see a
+/// client whose first packet is still on its way, or was lost and will be sent again; this one can. Not for concurrent
+/// use.
 /// </summary>
 internal sealed class LeavingBackends(TimeProvider time)
 {
@@ -17,10 +18,11 @@ internal sealed class LeavingBackends(TimeProvider time)
     private readonly HashSet<IPAddress> _left = [];
     private HashSet<IPAddress> _current = [];
 
-    // Of the first that left: a service that crashes again and again must not hold up the updates of all others.
+    // Measured from the first container that left: a service that crashes again and again must not hold up the updates
+    // of all others.
     private long _since;
 
-    /// <param name="rules">What the kernel has now.</param>
+    /// <param name="rules">The rules currently in the kernel.</param>
     public void Follow(DesiredNftablesRuleset rules, AppliedMeshConfig? mesh)
     {
         HashSet<IPAddress> remote = mesh is null ? [] : [.. rules.Backends.Where(mesh.Reaches)];

@@ -34,8 +34,8 @@ internal static class LocalBridges
     }
 
     /// <summary>
-    /// Containers ask on their bridge for any address of their subnet. Lets the host answer for those to which it has a route
-    /// elsewhere, and at once: the kernel's default is to wait up to 0.8 s. Does nothing if the bridge no longer exists.
+    /// Enables proxy ARP on a bridge, so that the host answers for addresses of the subnet that it routes elsewhere.
+    /// Removes the kernel's default delay of up to 0.8 s. Does nothing if the bridge no longer exists.
     /// </summary>
     public static async Task AnswerForOthersAsync(string bridge, CancellationToken ct)
     {
@@ -103,5 +103,5 @@ internal static class LocalBridges
 /// <summary>An external network's range on this node, which somebody else assigned, and the address of its bridge.</summary>
 /// <param name="Subnet">CIDR, IPv4.</param>
 /// <param name="Gateway">The address on which our DNS server listens.</param>
-/// <param name="IsInternal">It gives its containers no way out.</param>
+/// <param name="IsInternal">Whether the network denies its containers external access.</param>
 internal sealed record ExternalNetworkSubnet(string Subnet, string Gateway, bool IsInternal = false);

@@ -18,7 +18,7 @@ internal sealed record NetworkFlow(PortProtocol Protocol, IPEndPoint Destination
     /// <summary>Whether a TCP connection was asked for and not answered yet.</summary>
     public bool IsUnanswered { get; init; }
 
-    /// <summary>Whether a published port or a virtual address of Gantry leads it.</summary>
+    /// <summary>Whether the flow goes through one of Gantry's published ports or virtual addresses.</summary>
     public bool IsRouted => (Mark & NftablesScriptBuilder.Mark) != 0;
 
     /// <summary>

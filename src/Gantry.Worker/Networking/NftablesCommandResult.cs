@@ -31,7 +31,10 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     public static bool IsInstalled => NativeLibrary.TryLoad(Library, out _);
 
     /// <param name="commands">In the language of <c>nft -f</c>. All of them take effect, or none.</param>
-    /// <param name="arguments">What does the same with the command <c>nft</c>, which gets <paramref name="commands"/> as its input if the last is <c>-</c>.</param>
+    /// <param name="arguments">
+    /// The equivalent arguments for the command <c>nft</c>, which gets <paramref name="commands"/> as its input if the
+    /// last is <c>-</c>.
+    /// </param>
     /// <exception cref="NetworkingException">The library is not installed.</exception>
     private static async Task<NftablesCommandResult> RunAsync(string commands, string[] arguments, CancellationToken ct)
     {

@@ -137,7 +137,7 @@ internal static class NftablesScriptBuilder
         Line(script, "  }");
     }
 
-    // An answer to who was let in is no way out.
+    // Replies on accepted inbound connections do not count as outbound traffic.
     private static void WriteClosed(StringBuilder script, IReadOnlyList<InternalNetworkSubnets> networks)
     {
         if (networks.Count == 0)

@@ -50,7 +50,7 @@ internal sealed partial class PortRouteReconciler
     /// <summary>Why the rules for IPv6 could not be applied last time; null if they were. Those for IPv4 do not depend on them.</summary>
     public string? Ipv6Problem { get; private set; }
 
-    /// <summary>Compares all routes with the kernel's rules, and repairs what others changed.</summary>
+    /// <summary>Compares all routes with the kernel's rules, and repairs external changes.</summary>
     /// <exception cref="NetworkingException">A tool is missing or the kernel rejected the rules; the message says which
     /// and what to do.</exception>
     /// <exception cref="ArgumentException">An invalid route: not IPv4, or a duplicate port. Nothing was changed.</exception>
@@ -275,6 +275,7 @@ internal sealed partial class PortRouteReconciler
     partial void LogRepaired(string table);
 }
 
+/// <summary>The result of applying port routes to the kernel.</summary>
 internal enum PortRouteApplyResult
 {
     /// <summary>The kernel already had exactly this.</summary>

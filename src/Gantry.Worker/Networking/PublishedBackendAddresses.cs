@@ -3,8 +3,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Worker.Networking;
 
 /// <summary>
-/// The containers that this node's port rules lead to, by address, as last applied to the kernel. Tasks report it, so that an
-/// update stops an old task only once its replacement can be reached, and wait for it before they stop.
+/// The containers that this node's port rules route to, by address, as last applied to the kernel. Tasks report it, so
+/// that an update stops an old task only once its replacement can be reached, and wait for it before they stop.
 /// </summary>
 internal sealed class PublishedBackendAddresses
 {

@@ -50,7 +50,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// <summary>Why published ports could not be updated; null if they are up to date.</summary>
     public string? Problem => _problem;
 
-    /// <summary>When packet rules were last repaired that somebody else had changed; null: never.</summary>
+    /// <summary>When packet rules were last repaired that another process had changed; null: never.</summary>
     public DateTimeOffset? RepairedAt { get; private set; }
 
     /// <summary>The networks of this node, with the services on them.</summary>
@@ -71,7 +71,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// <summary>Completes at the next change of <see cref="AppliedVersion"/>.</summary>
     public Task AppliedChange => _applied.Next;
 
-    /// <summary>Applies what has changed of networks, routes and mesh.</summary>
+    /// <summary>Applies changes to the networks, routes and mesh.</summary>
     public void Follow(Assignments assignments)
     {
         var (networks, routes, version) = (assignments.Networks, assignments.Routes, assignments.Version);
@@ -151,7 +151,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 var (known, version) = Newest();
                 await ApplyAsync(known, isDue, ipv6, stoppingToken);
 
-                // Also when it failed: nobody can wait for a node that cannot follow.
+                // Also after a failure: other nodes must not wait for a node that cannot apply updates.
                 if (_leaving.HaveClientsConnecting())
                     recheck.Change(LeavingBackends.CheckPeriod, Timeout.InfiniteTimeSpan);
                 else
@@ -239,7 +239,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
         };
     }
 
-    // A container counts as published once all ports of its service lead to it.
+    // A container counts as published once all ports of its service route to it.
     private static IEnumerable<string> AddressesWithout(IReadOnlyList<ConflictingPort> held, IReadOnlyList<AssignedPortRoute> routes) =>
         from port in held
         from route in routes

@@ -14,7 +14,7 @@ internal sealed record ServiceDiscoveryState(
 
     public static readonly ServiceDiscoveryState None = new([], [], []);
 
-    /// <summary>Null: the manager has not told yet.</summary>
+    /// <summary>Null until the manager sends the mesh configuration.</summary>
     public AssignedMesh? Mesh { get; init; }
 
     public bool HasClients(IReadOnlyList<DnsClientContainer> clients) =>
@@ -25,13 +25,13 @@ internal sealed record ServiceDiscoveryState(
             && p.First.Networks.SequenceEqual(p.Second.Networks)
             && p.First.Servers.SequenceEqual(p.Second.Servers));
 
-    /// <summary>Where containers ask for names: the node's own address on each network.</summary>
+    /// <summary>The DNS server addresses for containers: the node's own address on each network.</summary>
     public IReadOnlySet<IPEndPoint> Resolvers =>
         Ranged.Select(n => new IPEndPoint(NetworkSubnetCalculator.GatewayOf(IPNetwork.Parse(n.Subnet ?? ""), n.Gateway), DnsPort)).ToHashSet();
 
     private IEnumerable<AssignedNetwork> Ranged => Networks.Where(n => n.Subnet is not null);
 
-    /// <summary>The names that lead to containers here or on nodes that can be reached.</summary>
+    /// <summary>The names that resolve to containers here or on nodes that can be reached.</summary>
     public NameTable NamesFor(AppliedMeshConfig? mesh) => new([.. Ranged.Select(n => NamesOf(n, Clients, mesh))], Clients);
 
     /// <summary>The published ports, without the containers on nodes that cannot be reached.</summary>

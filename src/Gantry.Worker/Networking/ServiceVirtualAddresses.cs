@@ -7,7 +7,9 @@ using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Worker.Networking;
 
-/// <summary>The virtual addresses of the services on this node's networks, each with the replicas that it leads to in turn. Pure.</summary>
+/// <summary>
+/// The virtual addresses of the services on this node's networks, each with the replicas that it balances across. Pure.
+/// </summary>
 /// <param name="Callers">A network's clients on this node, with the virtual address that they may use.</param>
 internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddress> All, IReadOnlyList<(string From, IPAddress To)> Callers)
 {
@@ -78,11 +80,15 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
     public static string? AddressOf(string chain) => chain.StartsWith(ChainPrefix, StringComparison.Ordinal) ? chain[ChainPrefix.Length..].Replace('_', '.') : null;
 }
 
+/// <summary>A service's virtual IP address and its backends.</summary>
 /// <param name="Address">Unique in the cluster.</param>
 /// <param name="Backends">Replicas in service that this node can reach.</param>
 internal sealed record ServiceVirtualAddress(IPAddress Address, IReadOnlyList<IPAddress> Backends)
 {
-    /// <summary>The nftables statements that lead a connection to a replica: to each in turn, and last without a map (see <see cref="NftablesScriptBuilder"/>).</summary>
+    /// <summary>
+    /// The nftables statements that route a connection to a replica: to each in turn, and last without a map (see
+    /// <see cref="NftablesScriptBuilder"/>).
+    /// </summary>
     public IEnumerable<string> Translations =>
     [
         .. Backends.Count > 1 ? [$"dnat to {NftablesScriptBuilder.InTurn([.. Backends.Select(b => $"{b}")])}"] : Array.Empty<string>(),

@@ -58,7 +58,7 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
         }
         catch (EngineException ex) when (ex.IsConflict)
         {
-            // The container is paused or has ended, and the event that says so is still on its way.
+            // The container is paused or has ended, and the event has not arrived yet.
             return ProbeResult.Unknown(ex.Message);
         }
         catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or EngineException or UriFormatException)
@@ -99,7 +99,7 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
 
 /// <summary>The result of a single probe.</summary>
 /// <param name="HasPassed">Null when the probe could not run (the engine is down), which says nothing about the container.</param>
-/// <param name="Output">For people; at most <see cref="OutputLimitBytes"/>.</param>
+/// <param name="Output">User-facing text; at most <see cref="OutputLimitBytes"/>.</param>
 internal sealed record ProbeResult(bool? HasPassed, string Output)
 {
     public const int OutputLimitBytes = 4096;

@@ -74,7 +74,7 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
                 var pauses = Volatile.Read(ref _pauses);
                 var answer = _isPaused ? null : await calls.RunAsync(probe, container, Volatile.Read(ref _address), token);
 
-                // A paused container is not sick: its health stays what it was, also if the pause has ended meanwhile.
+                // A paused container is not unhealthy: keep its previous health, even if the pause has since ended.
                 if (answer is not null && !_isPaused && pauses == Volatile.Read(ref _pauses) && Record(index, answer))
                     changed();
                 await Task.Delay(tallies[index].Pause(probe, age()), time, token);

@@ -51,7 +51,8 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
             await (start.Attach ? AttachAsync(runner, container, stream, ct) : ExecAsync(container, start, stream, ct));
     }
 
-    // The engine's log would not do: it replaces bytes that are not UTF-8, and drops what is too much for its files.
+    // The engine's log is unsuitable: it replaces bytes that are not UTF-8, and drops output that exceeds its file
+    // limits.
     private async Task AttachAsync(TaskRunner runner, string container, Stream stream, CancellationToken ct)
     {
         await using var session = await node.Engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);

@@ -1,6 +1,6 @@
 namespace Gantry.Worker.Session;
 
-/// <summary>Tracks when a manager was last heard from. A worker that has just started counts as having heard from one now.</summary>
+/// <summary>Tracks the last contact with a manager. The worker's start counts as a contact.</summary>
 internal sealed class ManagerContactTracker(TimeProvider time)
 {
     public static readonly TimeSpan DefaultHeartbeat = TimeSpan.FromSeconds(1);
@@ -8,7 +8,9 @@ internal sealed class ManagerContactTracker(TimeProvider time)
     private long _heardAt = time.GetTimestamp();
     private long _everyTicks = DefaultHeartbeat.Ticks;
 
-    /// <summary>The heartbeat interval that the manager requests. Without other traffic, the manager is heard from this often.</summary>
+    /// <summary>
+    /// The heartbeat interval that the manager requests. Without other traffic, this is the time between contacts.
+    /// </summary>
     public TimeSpan HeartbeatEvery
     {
         get => new(Volatile.Read(ref _everyTicks));

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Hosting;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>Tells the node's tasks how long the manager has been silent: some must stop after a time without it.</summary>
+/// <summary>
+/// Notifies the node's tasks how long the manager has been unreachable: some must stop after a timeout.
+/// </summary>
 internal sealed class ManagerDisconnectMonitor(ManagerContactTracker contact, NodeTaskReconciler tasks, TimeProvider time) : BackgroundService
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);

@@ -13,7 +13,7 @@ using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>Reads how this node's names, virtual addresses, ingress and connections to other nodes really are.</summary>
+/// <summary>Reads the actual state of this node's DNS names, virtual addresses, ingress and mesh connections.</summary>
 internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler routes, PortRouteReconciler ports, MeshReconciler mesh, DnsServer dns, IngressProcessSupervisor ingress, NodeTaskReconciler tasks)
 {
     private static readonly TimeSpan PingWithin = TimeSpan.FromSeconds(2);

@@ -32,7 +32,7 @@ internal sealed class TaskLogStream(TaskRunnerContext node, NodeTaskReconciler t
         }
         catch (EngineException) when (runner.Wanted.Desired == DesiredTaskState.Remove)
         {
-            // Its container is being removed as old history. A moment later nobody would have asked for its output.
+            // The container is being pruned. A moment later, its logs would not have been requested.
         }
         catch (EngineException failure)
         {

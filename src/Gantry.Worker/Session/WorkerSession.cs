@@ -41,7 +41,9 @@ internal sealed partial class WorkerSession(
     /// <summary>How often the node's load is reported if nothing else has changed.</summary>
     private static readonly TimeSpan UsagePeriod = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long reports that nobody acts on are batched: a pull's progress, or an intermediate state.</summary>
+    /// <summary>
+    /// How long reports that trigger no action are batched: a pull's progress, or an intermediate state.
+    /// </summary>
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromMilliseconds(100);
 
     private IReadOnlyList<string> _volumesToRemove = [];
@@ -49,8 +51,8 @@ internal sealed partial class WorkerSession(
     private long _version;
 
     /// <summary>
-    /// Each session counts its versions from 1. Routes and ingress get this added, so that what they applied of an earlier session
-    /// acknowledges nothing of this one.
+    /// Each session numbers its versions from 1. This offset is added for routes and ingress, so that a version applied
+    /// in an earlier session cannot acknowledge one of this session.
     /// </summary>
     private long _earlierVersions;
 

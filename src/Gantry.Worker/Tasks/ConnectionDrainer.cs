@@ -4,8 +4,8 @@ using Gantry.Worker.Docker.Mapping;
 namespace Gantry.Worker.Tasks;
 
 /// <summary>
-/// Lets a container finish what clients have asked of it before it gets the stop signal: first no new connections reach it,
-/// then those that are open end, or a bound is reached. A container without connections is not held up.
+/// Drains a container before it gets the stop signal: stops new connections, then waits for open ones to close or for a
+/// timeout. A container without connections is not delayed.
 /// </summary>
 internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider time)
 {
@@ -16,8 +16,8 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
     private static readonly TimeSpan LastClients = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// How long nodes may take to lead no more clients to it. The manager stops waiting for a node once it is down; this bound is for
-    /// one that is stuck, and for a manager that is away.
+    /// How long nodes may take to stop routing to the container. The manager stops waiting for a node once it is down;
+    /// this timeout covers a stuck node or an unreachable manager.
     /// </summary>
     private static readonly TimeSpan LongestWithdrawal = TimeSpan.FromSeconds(30);
 
@@ -26,7 +26,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
     /// <param name="wanted">The newest assignment: its bound may change, for example when the stack is removed meanwhile.</param>
     public async Task RunAsync(Func<AssignedTask> wanted, ObservedTaskContainer? container, CancellationToken ct)
     {
-        // On the machine's own network, connections cannot be told from those of others.
+        // On the host network, the container's connections cannot be distinguished from others.
         if (container is not { Phase: ContainerPhase.Running, Addresses.Count: > 0, Pid: > 0 })
             return;
         var since = time.GetTimestamp();

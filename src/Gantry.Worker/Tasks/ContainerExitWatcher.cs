@@ -6,8 +6,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Gantry.Worker.Tasks;
 
 /// <summary>
-/// Reports at once that a container's first process has ended. The engine reports it only after it has cleaned up: a tenth of a second
-/// later on a quiet machine, seconds later on a busy one, and until then clients are led to a container that refuses them.
+/// Reports at once that a container's first process has ended. The engine reports it only after it has cleaned up: a
+/// tenth of a second later on a quiet machine, seconds later on a busy one, and until then clients are routed to a
+/// container that refuses them.
 /// </summary>
 internal sealed partial class ContainerExitWatcher : IDisposable
 {

@@ -2,7 +2,10 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.Worker.Tasks;
 
-/// <summary>Reads the last lines that a failed container wrote, so that its deployment can say why when the container is gone.</summary>
+/// <summary>
+/// Reads the last lines that a failed container wrote, so that its deployment can show the cause after the container is
+/// gone.
+/// </summary>
 internal static class ContainerOutputTailReader
 {
     private const int Lines = 20;

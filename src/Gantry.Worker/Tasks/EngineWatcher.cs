@@ -9,7 +9,10 @@ namespace Gantry.Worker.Tasks;
 internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReconciler tasks, TimeProvider time, ILogger<EngineWatcher> log)
     : BackgroundService
 {
-    /// <summary>In a row. One may be a busy engine, and the tasks of a node without one are replaced.</summary>
+    /// <summary>
+    /// The number of consecutive timeouts that indicates a deadlock. A single one may mean only a busy engine, and a
+    /// node whose engine counts as down has its tasks replaced.
+    /// </summary>
     private const int TimeoutsOfDeadlock = 2;
 
     private const string Deadlock = "Docker answers pings, but has not answered a request to list networks for a minute, and cannot start or stop containers then. "
@@ -134,7 +137,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
         }
     }
 
-    // Apart from the ping: what the engine refuses here does not mean that it fails.
+    // Separate from the ping: an error here does not mean that the engine is down.
     private async Task RecoverVolumesAsync(CancellationToken ct)
     {
         try

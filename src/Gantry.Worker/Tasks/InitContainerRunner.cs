@@ -18,7 +18,7 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
     public IReadOnlyList<TaskAddress>? Addresses { get; private set; }
 
     /// <param name="task">Its container exists and has not started.</param>
-    /// <param name="progress">Called with the current step, for people.</param>
+    /// <param name="progress">Called with the current step, for display.</param>
     /// <returns>Null if all have succeeded.</returns>
     /// <exception cref="EngineException">The engine does not answer. The call can be repeated.</exception>
     public async Task<Failure?> RunAsync(AssignedTask task, Action<string> progress, CancellationToken ct)
@@ -114,7 +114,7 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
     private async Task<ObservedTaskContainer> InspectAsync(string name, CancellationToken ct) =>
         ObservedTaskContainer.From(await node.Engine.Containers.InspectAsync(name, ct));
 
-    /// <param name="Message">Which step failed and how, for people.</param>
+    /// <param name="Message">Which step failed and how, for display.</param>
     /// <param name="Output">The last lines that it wrote; null if there are none.</param>
     internal sealed record Failure(string Message, string? Output);
 }

@@ -1,6 +1,9 @@
 namespace Gantry.Worker.Tasks;
 
-/// <summary>Runs what may take minutes and is not needed once a task is to stop: a pull, <c>pre_start</c>, <c>post_start</c>.</summary>
+/// <summary>
+/// Runs a step that may take minutes and is cancelled when the task must stop: a pull, <c>pre_start</c>,
+/// <c>post_start</c>.
+/// </summary>
 internal sealed class InterruptibleStep
 {
     private volatile CancellationTokenSource? _running;

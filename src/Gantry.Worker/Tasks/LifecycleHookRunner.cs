@@ -15,7 +15,7 @@ internal sealed class LifecycleHookRunner(TaskRunnerContext node, TimeProvider t
     private readonly CommandProbe _commands = new(node.Engine, time);
 
     /// <summary>Runs the commands until one fails.</summary>
-    /// <returns>What failed, for people; null when all have succeeded.</returns>
+    /// <returns>A description of the failure; null if all hooks succeeded.</returns>
     public async Task<string?> RunAsync(string key, IReadOnlyList<LifecycleHook> hooks, ObservedTaskContainer? container, CancellationToken ct)
     {
         if (container is not { Phase: ContainerPhase.Running })

@@ -203,7 +203,7 @@ internal sealed partial class NodeTaskReconciler(
 
         var runner = new TaskRunner(task, containers?.GetValueOrDefault(task.Id), node, Started, time, log);
 
-        // Add the runner before it starts: whoever hears that the task runs must find it.
+        // Add the runner before it starts: it must be registered by the time the task is reported as running.
         _current = [.. _current, runner];
         _runners[task.Id] = new RunningTask(runner, RunAsync(runner, ct));
     }
@@ -217,8 +217,8 @@ internal sealed partial class NodeTaskReconciler(
         _inputs.Writer.TryWrite(new NodeTaskReconcilerMessage.RunnerCompleted(runner.Id));
     }
 
-    // The manager's later assignments still apply when it is reachable again; by then these tasks have stopped, and it
-    // is told so.
+    // The manager's later assignments still apply when it is reachable again; by then these tasks have stopped, and the
+    // worker reports that.
     private void StopCutOff(TimeSpan since)
     {
         foreach (var runner in _runners.Values.Select(r => r.Runner).Where(r => r.Wanted is { Desired: <= DesiredTaskState.Running } wanted && wanted.StopAfter <= since))

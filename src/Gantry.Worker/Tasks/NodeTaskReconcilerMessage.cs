@@ -19,7 +19,7 @@ internal abstract record NodeTaskReconcilerMessage
     /// <summary>The task's runner is finished.</summary>
     public sealed record RunnerCompleted(TaskId Task) : NodeTaskReconcilerMessage;
 
-    /// <summary>The manager has been silent for this long.</summary>
+    /// <summary>The manager has been unreachable for this long.</summary>
     public sealed record ManagerUnreachable(TimeSpan Since) : NodeTaskReconcilerMessage;
 
     /// <summary>Reconcile everything, because the interval has passed or the engine was down.</summary>

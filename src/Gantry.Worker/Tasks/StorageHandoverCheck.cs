@@ -18,10 +18,10 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
     /// <summary>How long to wait before asking again.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Returns the state that the manager wants of a task on this node; null if it is not assigned.</summary>
+    /// <summary>Returns the desired state of a task on this node; null if it is not assigned.</summary>
     public Func<TaskId, DesiredTaskState?> FindDesired { get; set; } = static _ => null;
 
-    /// <returns>What the task waits for, for people; null if it may start.</returns>
+    /// <returns>What the task waits for, for display; null if it may start.</returns>
     /// <exception cref="EngineException">The engine does not answer.</exception>
     public async Task<string?> FindBlockerAsync(AssignedTask task, CancellationToken ct)
     {

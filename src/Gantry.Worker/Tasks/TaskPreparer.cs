@@ -17,8 +17,8 @@ namespace Gantry.Worker.Tasks;
 /// </summary>
 internal sealed class TaskPreparer(TaskRunnerContext node, ILogger log)
 {
-    /// <param name="progress">Called with the current step, for people.</param>
-    /// <param name="waiting">Called with the volume that it waits for, for people.</param>
+    /// <param name="progress">Called with the current step, for display.</param>
+    /// <param name="waiting">Called with the volume that it waits for, for display.</param>
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
     public async Task<PreparedContainer> RunAsync(AssignedTask task, Action<string> progress, Action<string> waiting, CancellationToken ct)
     {
@@ -44,8 +44,8 @@ internal sealed class TaskPreparer(TaskRunnerContext node, ILogger log)
         }
     }
 
-    // The manager checks this when somebody deploys. Whatever else may change a service there, by mistake or in its store, does not
-    // become root here.
+    // The manager checks this on deploy. Check again, so that a service changed by a bug or directly in the store
+    // cannot gain root on this node.
     private static void RefuseUngranted(AssignedTask task)
     {
         if (task.GrantedAccess is { } granted && HostPrivilegeDetector.Of(task.Container).Where(p => !granted.Contains(p.Description)).ToList() is { Count: > 0 } fields)
@@ -116,6 +116,7 @@ internal sealed class TaskPreparer(TaskRunnerContext node, ILogger log)
     }
 }
 
+/// <summary>The container that was created for a task.</summary>
 /// <param name="ImageIdentity">Digest, or the image id if the image came from no registry.</param>
 /// <param name="Warnings">The engine's warnings about settings that it accepted but ignores; empty if the container
 /// already existed.</param>

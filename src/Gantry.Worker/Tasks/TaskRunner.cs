@@ -80,7 +80,9 @@ internal sealed partial class TaskRunner(
             _wake.Signal();
     }
 
-    /// <summary>Tells the runner that the container's process may have ended, and the engine does not say so (yet).</summary>
+    /// <summary>
+    /// Notifies the runner that the container's process may have exited, although the engine has not reported it yet.
+    /// </summary>
     public void CheckProcess()
     {
         _isProcessUnsure = true;
@@ -247,7 +249,7 @@ internal sealed partial class TaskRunner(
         {
             _endedPid = pid;
 
-            // No clients are led to a task that has to stop.
+            // A task that must stop receives no traffic.
             if (_wanted.Desired < DesiredTaskState.Shutdown)
                 CheckProcess();
         });
@@ -356,7 +358,7 @@ internal sealed partial class TaskRunner(
         if (_container is not { } view)
             return seen;
 
-        // A process that ends answers its checks no more: that is not a failure.
+        // A process that is shutting down no longer answers health checks, which is not a failure.
         if (_wanted.Desired >= DesiredTaskState.Shutdown)
             return view.Describe(seen);
         var health = _probes.Result ?? new ProbeSummary(seen.Health, seen.HealthOutput);

@@ -8,8 +8,8 @@ using Gantry.Worker.Volumes;
 namespace Gantry.Worker.Tasks;
 
 /// <summary>
-/// What all task runners of a node share: the engine with its images, networks and volumes, the probes, the status
-/// outbox, and the limit on concurrent starts.
+/// The dependencies that all task runners of a node share: the engine with its images, networks and volumes, the
+/// probes, the status outbox, and the limit on concurrent starts.
 /// </summary>
 internal sealed record TaskRunnerContext(
     IEngine Engine,
@@ -28,7 +28,7 @@ internal sealed record TaskRunnerContext(
 
     public StorageHandoverCheck Handover { get; } = new(Engine, ClusterId);
 
-    /// <summary>The containers that published ports lead to.</summary>
+    /// <summary>The containers that published ports route to.</summary>
     public PublishedBackendAddresses Published { get; init; } = new();
 
     /// <summary>Runs the start of a container on several networks: see <see cref="Dns.StartingDnsClients"/>.</summary>

@@ -13,7 +13,7 @@ internal sealed class TaskStatusOutbox
     private TaskCompletionSource _waiting = NewSignal();
     private TaskCompletionSource _urgent = NewSignal();
 
-    /// <param name="isUrgent">False if the report can be delayed and batched, because nobody acts on it.</param>
+    /// <param name="isUrgent">False if the report can be delayed and batched, because it triggers no action.</param>
     public void Put(ReportedTaskStatus report, bool isUrgent)
     {
         lock (_lock)

@@ -16,6 +16,8 @@ internal sealed record WorkerIdentity(NodeId Id, string Name, string Address)
     /// <summary>Null if WireGuard is not installed.</summary>
     public WireGuardIdentity? Mesh { get; init; }
 
-    /// <summary>Finds the address anew, for each session: the machine may have got another. Null: it was given, and stays.</summary>
+    /// <summary>
+    /// Detects the address again for each session, since it may have changed. Null if the address was configured.
+    /// </summary>
     public Func<string>? DetectAddress { get; init; }
 }

@@ -7,7 +7,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Volumes;
 
-/// <summary>Named volumes of this node. Data is removed only when the manager explicitly says so.</summary>
+/// <summary>Named volumes of this node. Data is removed only when the manager explicitly requests it.</summary>
 internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 {
     // Both lists are stored in the node's record; a thousand names add at most about 64 kB.
@@ -34,7 +34,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         _surveyed.Raise();
     }
 
-    /// <summary>Makes the worker report its volumes now, instead of at its next regular look.</summary>
+    /// <summary>Makes the worker report its volumes now, instead of at its next periodic check.</summary>
     public void RequestReport() => _made.Raise();
 
     /// <summary>
@@ -42,16 +42,16 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// user has restored or reset it.
     /// </summary>
     /// <param name="mustBePlain">See <see cref="RequirePlain"/>.</param>
-    /// <param name="waiting">Called with what it waits for, for people.</param>
+    /// <param name="waiting">Called with a description of the reason for waiting.</param>
     /// <exception cref="EngineException">It cannot be created, is external and missing, or is not plain.</exception>
     public Task EnsureAsync(string volume, bool mustBePlain, Action<string> waiting, CancellationToken ct) =>
         EnsureAsync(new VolumeSpec(volume), mustBePlain, waiting, ct);
 
     /// <summary>Like <see cref="EnsureAsync(string, bool, Action{string}, CancellationToken)"/>, for an <see cref="AnonymousVolume"/>.</summary>
-    /// <param name="spec">With the stack of its task.</param>
+    /// <param name="spec">The volume spec, with the stack of its task.</param>
     public async Task EnsureAnonymousAsync(VolumeSpec spec, Action<string> waiting, CancellationToken ct)
     {
-        // Anybody can work out the name, and another stack must not choose what the task finds there.
+        // The name is predictable, and another stack must not be able to plant data for the task.
         if (await FindAsync(spec.Name, ct) is { } found && found.Labels.GetValueOrDefault(GantryObjectLabels.Stack) != spec.Stack)
             throw EngineException.Refused(null, new EngineCallDescription("mount the volume", spec.Name), $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. Remove it, or mount a named volume at its path");
         await EnsureAsync(spec, mustBePlain: false, waiting, ct);
@@ -77,7 +77,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         return created;
     }
 
-    /// <returns>Why no task may use this copy, for people; null if it is the current one.</returns>
+    /// <returns>Why no task may use this copy, for display; null if it is the current one.</returns>
     public string? FindProblem(VolumeDetails volume) => Markers.Reconcile(volume, GetAssigned)?.State switch
     {
         null or VolumeCopyState.Current or VolumeCopyState.Shared => null,
@@ -104,7 +104,9 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     }
 
     /// <summary>Checks a volume as it is here, which the manager may not have known at the deploy.</summary>
-    /// <exception cref="EngineException">It is not of this cluster, or leads out of the engine's folder.</exception>
+    /// <exception cref="EngineException">
+    /// The volume does not belong to this cluster, or points outside the engine's folder.
+    /// </exception>
     public void RequirePlain(VolumeDetails volume)
     {
         if (!IsOurs(volume) || HostPrivilegeDetector.ReachesOut(ToSpec(volume, wanted: null)))
@@ -211,7 +213,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
     private VolumeSpec GetAssigned(string volume) => _assigned.GetValueOrDefault(volume) ?? new VolumeSpec(volume);
 
-    /// <param name="fallback">How to create it if the manager has not said so.</param>
+    /// <param name="fallback">The spec to use if the manager has not assigned one.</param>
     private async Task EnsureAsync(VolumeSpec fallback, bool mustBePlain, Action<string> waiting, CancellationToken ct)
     {
         for (string? reported = null; ;)

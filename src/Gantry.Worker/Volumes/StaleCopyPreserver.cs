@@ -12,7 +12,7 @@ namespace Gantry.Worker.Volumes;
 internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProvider time)
 {
     /// <summary>Moves the files of a volume into a new one. The volume is then empty, and marked as incomplete.</summary>
-    /// <returns>For people: where the files are. Null if there were none.</returns>
+    /// <returns>User-facing text: where the files are. Null if there were none.</returns>
     /// <exception cref="EngineException">The new volume cannot be created.</exception>
     /// <exception cref="IOException">The files cannot be moved.</exception>
     public async Task<string?> SetAsideAsync(VolumeDetails volume, string? stack, CancellationToken ct)

@@ -49,7 +49,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         else if (problem is null)
             await blocks.EndAsync(ct);
         else
-            throw new WorkerConnectionException(problem); // Too late to tell the reason: the blocks end without their end.
+            throw new WorkerConnectionException(problem); // It is too late to send the reason, so the stream ends without its terminator.
 
         async Task SendByEngineAsync(string helper)
         {
@@ -110,8 +110,8 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     }
 
     /// <summary>
-    /// Ends what a transfer left behind whose worker was killed, or whose engine failed: containers that it paused run on, and the
-    /// volume can be removed. Returns at once when nothing was left.
+    /// Cleans up after a transfer whose worker was killed or whose engine failed: resumes the paused containers and
+    /// makes the volume removable. Returns immediately if there is nothing to clean up.
     /// </summary>
     /// <exception cref="EngineException">Call it again later.</exception>
     public async Task RecoverAsync(CancellationToken ct)
@@ -246,7 +246,10 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         }
     }
 
-    /// <summary>Resumes what was paused for it first: as long as the helper exists, somebody will.</summary>
+    /// <summary>
+    /// Resumes the paused containers before removing the helper: while the helper exists, recovery can still resume
+    /// them.
+    /// </summary>
     private async Task RemoveHelperAsync(string volume, CancellationToken ct)
     {
         await IgnoreMissingAsync(async () =>

@@ -33,7 +33,7 @@ internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)
         }
     }
 
-    // Several callers wait for it, so none of them can cancel it; the engine's silence ends it.
+    // Several callers wait for it, so none of them can cancel it; the engine timeout ends it.
     private async Task<Dictionary<string, long>> MeasureAsync() =>
         (await engine.Volumes.MeasureAsync(CancellationToken.None)).ToDictionary(v => v.Name, v => v.UsageData?.Size ?? -1);
 }

@@ -38,7 +38,7 @@ internal sealed class VolumeMarkers
         }
     }
 
-    // Without access to the engine's folders, a volume of that name is taken to be what the manager says.
+    // Without access to the engine's folders, a volume of that name is taken to match the manager's assignment.
     private static VolumeCopy? Assume(VolumeSpec assigned) =>
         assigned.Home is { } home ? VolumeCopyRules.CreateCurrent(assigned.Name, home) : VolumeCopyRules.GetNextMarker(assigned, null);
 

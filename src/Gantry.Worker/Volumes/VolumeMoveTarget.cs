@@ -83,7 +83,7 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
     }
 
     /// <returns>The earlier copy of the volume on this node; null if there is none.</returns>
-    /// <exception cref="InvalidDataException">A volume of this name is somebody else's, or in use.</exception>
+    /// <exception cref="InvalidDataException">A volume of this name has another owner, or is in use.</exception>
     private async Task<VolumeDetails?> FindReplaceableAsync(string volume, CancellationToken ct)
     {
         if (await volumes.FindAsync(volume, ct) is not { } found)
@@ -95,7 +95,7 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
         return found;
     }
 
-    /// <returns>For people: where an earlier copy was put. Null if there was none.</returns>
+    /// <returns>User-facing text: where an earlier copy was put. Null if there was none.</returns>
     private async Task<string?> InstallAsync(VolumeSpec spec, VolumeFolder staging, CancellationToken ct)
     {
         var volume = await FindReplaceableAsync(spec.Name, ct) ?? await volumes.CreateAsync(spec, mustBePlain: false, ct);

@@ -11,7 +11,7 @@ internal sealed class VolumeRestoreGuard(NodeVolumeProvisioner volumes, TimeProv
 
     /// <summary>Returns when the files of the volume may be replaced.</summary>
     /// <param name="stopsTasks">Has the tasks that use it stopped, instead of refusing.</param>
-    /// <returns>For people: where a stale copy was put. Null if there was none.</returns>
+    /// <returns>User-facing text: where a stale copy was put. Null if there was none.</returns>
     /// <exception cref="InvalidDataException">The volume is in use, or its stale copy cannot be kept.</exception>
     public async Task<string?> PrepareAsync(VolumeDetails volume, VolumeSpec spec, bool stopsTasks, CancellationToken ct)
     {

@@ -8,7 +8,7 @@ internal sealed class VolumeTransferLock
 {
     private readonly ConcurrentDictionary<string, bool> _busy = new();
 
-    /// <returns>Why the work failed or did not start, for people; null if it succeeded.</returns>
+    /// <returns>Why the work failed or did not start, for display; null if it succeeded.</returns>
     public async Task<string?> TryRunAsync(string volume, Func<Task> work)
     {
         try

@@ -3,6 +3,7 @@ using Gantry.Cli.Output;
 
 namespace Gantry.Doctor;
 
+/// <summary>Defines the table that lists doctor checks.</summary>
 internal static class DoctorCheckTableDefinition
 {
     public static TableDefinition<DoctorCheck> Create() => new(

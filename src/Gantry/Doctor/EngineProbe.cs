@@ -54,7 +54,8 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
     };
 }
 
-/// <param name="RootFolder">Where the engine stores images and containers; null if it did not say.</param>
+/// <summary>The result of probing the Docker Engine.</summary>
+/// <param name="RootFolder">Where the engine stores images and containers; null if it was not reported.</param>
 /// <param name="Bridge">The interface of the engine's default network.</param>
 /// <param name="Gateways">This machine's addresses on Gantry's networks, where its DNS server listens.</param>
 internal sealed record EngineProbeResult(EngineConnectionResult Answer, string? RootFolder, string? Bridge, IReadOnlyList<IPAddress> Gateways)

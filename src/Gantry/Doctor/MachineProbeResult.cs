@@ -17,10 +17,12 @@ internal sealed record MachineProbeResult(
     ManagerProbeResult? Manager,
     string? TimeService);
 
+/// <summary>The machine's cgroup version and controllers.</summary>
 /// <param name="Version">1 or 2; null if none are mounted.</param>
 /// <param name="Controllers">The usable controllers.</param>
 internal sealed record CgroupProbeResult(int? Version, IReadOnlyList<string> Controllers);
 
+/// <summary>The size and free space of the disk that holds a folder.</summary>
 /// <param name="What">What the folder is for: <c>data disk</c>, <c>engine disk</c>.</param>
 /// <param name="FreeBytes">Free space for users other than root.</param>
 internal sealed record DiskSpaceProbeResult(string What, string Folder, long TotalBytes, long FreeBytes);
@@ -43,6 +45,7 @@ internal sealed record DataFolderProbeResult(
     DateTimeOffset? CertificateEnd = null,
     DateTimeOffset? RenewAt = null);
 
+/// <summary>The kernel's version and networking capabilities.</summary>
 /// <param name="Release">As printed by <c>uname -r</c>.</param>
 /// <param name="Features">By module name: true if the kernel has it, false if not, null if unknown.</param>
 /// <param name="ForwardsPackets">Whether net.ipv4.ip_forward is 1.</param>
@@ -52,6 +55,7 @@ internal sealed record DataFolderProbeResult(
 internal sealed record KernelProbeResult(
     string Release, IReadOnlyDictionary<string, bool?> Features, bool ForwardsPackets, bool HasNft, bool HasIptables, bool HasWireGuard);
 
+/// <summary>The MTUs of the machine's network link and the engine's bridge.</summary>
 /// <param name="Link">The interface of the default route.</param>
 /// <param name="LinkMtu">Bytes.</param>
 /// <param name="Bridge">The engine's bridge; null if it does not exist.</param>
@@ -66,6 +70,7 @@ internal sealed record MtuProbeResult(string Link, int LinkMtu, string? Bridge, 
 /// <param name="ClockDifference">Its clock minus ours; null if it did not send its time.</param>
 internal sealed record ManagerProbeResult(string Address, string? Problem, bool? IsTrusted, string? Authority = null, TimeSpan? ClockDifference = null);
 
+/// <summary>The machine's total and available memory.</summary>
 /// <param name="AvailableBytes">Memory available without swapping.</param>
 internal sealed record MemoryProbeResult(long TotalBytes, long AvailableBytes);
 
@@ -76,6 +81,7 @@ internal sealed record MemoryProbeResult(long TotalBytes, long AvailableBytes);
 /// <param name="OtherChoice">An alternative to stopping the process.</param>
 internal sealed record PortProbeResult(string Port, string What, PortRequirementLevel Need, PortHolder? Holder, string OtherChoice);
 
+/// <summary>The process that is using a port.</summary>
 /// <param name="Process">Its name; null if this user may not see it.</param>
 /// <param name="Text">As part of a sentence: <c>process nginx (pid 812) on 0.0.0.0:80</c>.</param>
 internal sealed record PortHolder(string? Process, string Text)
@@ -83,6 +89,7 @@ internal sealed record PortHolder(string? Process, string Text)
     public bool IsGantry => Process == "gantry";
 }
 
+/// <summary>When a machine needs a port.</summary>
 internal enum PortRequirementLevel
 {
     /// <summary>Required for this machine's current role.</summary>

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Roles;
 
-/// <summary>Sends those who typed http:// on to https://, instead of closing their connection without a word.</summary>
+/// <summary>Redirects plain HTTP requests to HTTPS instead of closing the connection.</summary>
 internal static partial class HttpsRedirect
 {
     private const byte TlsHandshake = 0x16;
@@ -20,7 +20,7 @@ internal static partial class HttpsRedirect
             await next(connection);
     }
 
-    /// <returns>False if the client was answered, or has said nothing.</returns>
+    /// <returns>False if the client was answered, or sent no data.</returns>
     private static async Task<bool> IsTlsAsync(ConnectionContext connection)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);

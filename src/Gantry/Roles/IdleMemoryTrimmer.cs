@@ -4,15 +4,20 @@ using Microsoft.Extensions.Hosting;
 namespace Gantry.Roles;
 
 /// <summary>
-/// Gives back to the machine what a burst of work has left behind, once the process is quiet again. The garbage collector and malloc
-/// keep freed memory for the next burst, and look at it only when more is allocated: on a quiet node that takes hours.
+/// Returns memory to the operating system when the process is idle after a burst of work. The garbage collector and
+/// malloc keep freed memory and only reconsider it on later allocations, which can take hours on an idle node.
 /// </summary>
 internal sealed partial class IdleMemoryTrimmer(TimeProvider time) : BackgroundService
 {
-    /// <summary>Of one core. A collection stops all threads, so it waits until few would notice.</summary>
+    /// <summary>
+    /// The idle threshold, as a share of one core. A collection pauses all threads, so it runs only under low load.
+    /// </summary>
     private const double QuietBelow = 0.05;
 
-    /// <summary>Of the resident memory after the last time. More than the 4 MB that new objects take again in any case.</summary>
+    /// <summary>
+    /// The required growth of resident memory since the last trim. More than the 4 MB that new objects take again in
+    /// any case.
+    /// </summary>
     private const double GrownFrom = 1.1;
 
     /// <summary>Bytes allocated in one period, more than in the last. Such work may have freed much without growing, as a removal does.</summary>

@@ -33,7 +33,7 @@ internal static class IngressProcessRunner
         using var server = new IngressServer(new IngressRuntimeFolder(folder), owner, new IngressSocketDescriptors(DescriptorOf(http), DescriptorOf(https)), TimeProvider.System, logs);
         var running = server.RunAsync(() => Console.Out.WriteLine(IngressServerProcess.Ready), finished.Token);
 
-        // The keeper closes it to end this process, and so does the kernel if the keeper dies.
+        // The supervisor closes standard input to stop this process; the kernel closes it if the supervisor dies.
         await Task.WhenAny(running, Console.OpenStandardInput().ReadAsync(new byte[1], ct).AsTask());
         await finished.CancelAsync();
         await running;

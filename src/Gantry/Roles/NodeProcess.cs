@@ -3,7 +3,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Roles;
 
-/// <summary>What server, worker and ingress ask of the kernel before they read a key or accept a connection.</summary>
+/// <summary>
+/// The process settings that server, worker and ingress apply before they read a key or accept a connection.
+/// </summary>
 internal static partial class NodeProcess
 {
     public static void Prepare(ILoggerFactory logs)

@@ -8,7 +8,7 @@ internal static class ServerLoggerFactory
 {
     public static ILoggerFactory Create() => Create(LogLevel.None);
 
-    /// <summary>For a process whose standard output says something else.</summary>
+    /// <summary>Logs to standard error, for a process that uses standard output for other data.</summary>
     public static ILoggerFactory CreateOnErrorStream() => Create(LogLevel.Trace);
 
     /// <param name="errorStreamFrom">Entries of at least this level go to standard error.</param>
@@ -24,10 +24,10 @@ internal static class ServerLoggerFactory
         .SetMinimumLevel(LogLevel.Information)
         .AddFilter("Microsoft", LogLevel.Warning)
 
-        // A line for each connection above the limit.
+        // This category would log every connection above the limit.
         .AddFilter("Microsoft.AspNetCore.Server.Kestrel.Connections", LogLevel.Error)
 
-        // A line for each request that a task did not answer.
+        // This category would log every request that a task did not answer.
         .AddFilter("Yarp", LogLevel.Error)
 
         // If a host cannot start, the exception is also thrown, and we report it in one sentence.

@@ -16,7 +16,7 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    /// <summary>For an earlier worker on the same folder, after a restart.</summary>
+    /// <summary>How long to wait after a restart for the previous worker on the same folder to exit.</summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan StopWithin = TimeSpan.FromMilliseconds(1500);

@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Roles;
 
-/// <summary>Serves the web UI from the binary, where its files lie compressed: nothing comes from elsewhere.</summary>
+/// <summary>
+/// Serves the web UI from compressed files embedded in the binary. Nothing is loaded from other sources.
+/// </summary>
 internal static class WebUiFileServer
 {
     private const string Prefix = "page/";
@@ -28,7 +30,9 @@ internal static class WebUiFileServer
     /// <summary>The same for all files of a build.</summary>
     private static readonly string Tag = $"\"{typeof(WebUiFileServer).Module.ModuleVersionId:N}\"";
 
-    /// <summary>Answers what is not the API's. Pages have addresses of their own, which all are the same file.</summary>
+    /// <summary>
+    /// Serves requests that are not for the API. Each page has its own URL, but all return the same file.
+    /// </summary>
     public static Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         var path = http.Request.Path.Value ?? "/";

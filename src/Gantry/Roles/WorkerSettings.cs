@@ -12,6 +12,6 @@ internal sealed record WorkerSettings(string DataDirectory, EngineAddress Engine
 {
     public IngressListenerSettings Ingress { get; init; } = new(null, null);
 
-    /// <summary>Nobody gave <see cref="Advertise"/>.</summary>
+    /// <summary>Whether <see cref="Advertise"/> was detected rather than configured.</summary>
     public bool IsAdvertiseDetected { get; init; }
 }

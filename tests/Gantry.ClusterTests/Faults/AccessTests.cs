@@ -7,7 +7,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>Who gets in over the network, and who does not.</summary>
+/// <summary>Tests access control over the network.</summary>
 public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Hosts;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>What cables do to a cluster, those of the network and that of the power.</summary>
+/// <summary>Tests a cluster under network and power failures.</summary>
 public sealed class CableFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]

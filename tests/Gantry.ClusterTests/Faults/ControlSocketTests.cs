@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>The file through which this machine rules the cluster.</summary>
+/// <summary>Tests the control socket.</summary>
 public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const int Error = 1;

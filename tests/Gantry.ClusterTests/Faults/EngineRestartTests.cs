@@ -3,7 +3,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>A real dockerd that goes and comes back under a server that stays.</summary>
+/// <summary>Tests restarts of a real dockerd while the server keeps running.</summary>
 public sealed class EngineRestartTests
 {
     private static readonly TimeSpan BackWithin = TimeSpan.FromSeconds(30);

@@ -5,7 +5,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>An engine that is away, hangs, cuts its events or swallows its answers.</summary>
+/// <summary>Tests an engine that is down, hangs, interrupts its event stream or drops responses.</summary>
 public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
 {
     private EngineProxy _proxy = null!;

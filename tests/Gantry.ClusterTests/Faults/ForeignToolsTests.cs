@@ -3,7 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>What other tools of this machine do to things that look like theirs.</summary>
+/// <summary>Tests how other tools on the machine treat Gantry's objects.</summary>
 public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -5,7 +5,9 @@ using Gantry.Model.Deployments;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>What dies, is taken away or never works, one stack each on one server.</summary>
+/// <summary>
+/// Tests recovery from crashes, removals and failed starts, with one stack per test on a shared server.
+/// </summary>
 [Collection(nameof(Alone))]
 public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServer>
 {

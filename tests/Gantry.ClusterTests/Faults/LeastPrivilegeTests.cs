@@ -7,7 +7,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>What the server and its users get by with, and what they leave alone.</summary>
+/// <summary>Tests that the server and its users work with minimal privileges.</summary>
 public sealed partial class LeastPrivilegeTests(LocalEngine engine)
 {
     private const string Web = "image: 'busybox:1.36', init: true, command: sleep 100000";

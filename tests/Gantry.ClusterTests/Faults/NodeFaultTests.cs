@@ -3,7 +3,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>What machines and engines do to a cluster.</summary>
+/// <summary>Tests a cluster under machine and engine failures.</summary>
 public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]

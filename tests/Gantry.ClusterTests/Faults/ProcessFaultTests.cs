@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Hosts;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>What becomes of a cluster whose workers or server die, or whose server hears nobody.</summary>
+/// <summary>Tests a cluster whose workers or server crash, or whose server loses contact with all nodes.</summary>
 public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]

@@ -3,7 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>A server that comes and goes is no event for what runs.</summary>
+/// <summary>Tests that stopping and starting the server does not affect running containers.</summary>
 [Collection(nameof(Alone))]
 public sealed class StartAndStopTests(LocalEngine engine)
 {

@@ -4,7 +4,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>What a machine does by itself while it hears no manager.</summary>
+/// <summary>Tests a node that has lost contact with the manager.</summary>
 public sealed class StopAfterTests
 {
     private const string Compose = """

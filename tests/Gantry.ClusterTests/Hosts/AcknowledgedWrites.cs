@@ -4,8 +4,8 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// A client that deploys one stack again and again while something breaks, and remembers what the server said yes to. The
-/// stack has no replicas: what is tried is the store, not the engines.
+/// A client that redeploys one stack during a fault and records the acknowledged changes. The stack has no replicas,
+/// because the store is under test and not the engines.
 /// </summary>
 internal sealed class AcknowledgedWrites : IAsyncDisposable
 {

@@ -7,7 +7,7 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>The lab itself, without any gantry: what the fault tests stand on.</summary>
+/// <summary>Tests the lab that the fault tests rely on, without Gantry.</summary>
 [Collection(nameof(Alone))]
 public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLifetime
 {

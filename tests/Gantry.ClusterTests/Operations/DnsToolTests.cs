@@ -3,7 +3,9 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What dig and kdig hear from the DNS of a network, and from dnsmasq with the exported hosts file.</summary>
+/// <summary>
+/// Tests the answers that dig and kdig get from the DNS of a network, and from dnsmasq with the exported hosts file.
+/// </summary>
 public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const string Compose = """

@@ -10,7 +10,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary><c>gantry doctor</c> on machines that are well, and on one with faults.</summary>
+/// <summary>Tests <c>gantry doctor</c> on healthy machines and on a faulty one.</summary>
 public sealed class DoctorTests
 {
     private const UnixFileMode OpenToAll = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;

@@ -4,7 +4,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What an earlier release left behind is carried on with.</summary>
+/// <summary>Tests that state from an earlier release keeps working.</summary>
 public sealed class EarlierReleaseTests(LocalEngine engine)
 {
     /// <summary>Made by the last build before the binary was native, with one stack of no replicas. Its keys protect nothing else.</summary>

@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What this engine cannot make or start, in its own words, and what <c>gantry explain</c> says to do.</summary>
+/// <summary>Tests the engine's create and start errors, and the fixes that <c>gantry explain</c> suggests.</summary>
 public sealed class EngineRefusalTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

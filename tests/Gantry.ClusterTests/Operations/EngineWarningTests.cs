@@ -3,7 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What the Docker Engine takes and says it will not do, on a kernel that knows no weight of block devices.</summary>
+/// <summary>Tests the engine's warnings about ignored settings, on a kernel without block I/O weights.</summary>
 public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const string Discarded = "Weight discarded.";

@@ -8,7 +8,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What a person meets who starts a server for the first time, and something is in the way.</summary>
+/// <summary>Tests errors during the first start of a server.</summary>
 public sealed class FirstStartTests(LocalEngine engine)
 {
     private ServerPlace Place => new(engine.Engine, engine.Address.SocketPath);

@@ -4,7 +4,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>Whose data goes and whose stays, with the command line as people use it.</summary>
+/// <summary>Tests which volumes are removed and which are kept, through the command line.</summary>
 public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     // The mark is written by the first container that finds none.

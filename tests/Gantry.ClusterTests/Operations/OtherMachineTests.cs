@@ -6,7 +6,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What a person asks of a task that runs on another machine than the server's, and what is told when that machine is cut off.</summary>
+/// <summary>Tests commands for a task on a remote node, and the errors when that node is unreachable.</summary>
 public sealed class OtherMachineTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-home-");

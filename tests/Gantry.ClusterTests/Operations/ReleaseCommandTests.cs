@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What a person does to a release with commands: while it is under way, and to return from it.</summary>
+/// <summary>Tests the commands that control and roll back a release.</summary>
 public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly StackProject _project = new(shared.Process, "commands");

@@ -4,7 +4,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What the READMEs of the samples say.</summary>
+/// <summary>Tests the instructions in the READMEs of the samples.</summary>
 public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gt-sample-");

@@ -4,7 +4,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>The value of a secret stands nowhere but in the containers that use it.</summary>
+/// <summary>Tests that a secret's value appears only in the containers that use it.</summary>
 public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
 {
     private const string Canary = "c4n4ry-Xq7-vv0o-value";

@@ -3,7 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What a server leaves behind on its machine: nothing.</summary>
+/// <summary>Tests that a server leaves nothing behind on its machine.</summary>
 public sealed class TracesTests(LocalEngine engine)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

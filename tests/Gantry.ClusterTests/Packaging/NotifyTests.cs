@@ -6,7 +6,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Packaging;
 
-/// <summary>What a service manager hears of a unit of <c>Type=notify</c>.</summary>
+/// <summary>Tests the notifications that a service manager receives from a <c>Type=notify</c> unit.</summary>
 public sealed class NotifyTests(LocalEngine engine) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-notify-");

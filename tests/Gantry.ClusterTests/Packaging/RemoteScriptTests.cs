@@ -3,7 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Packaging;
 
-/// <summary>What is run on machines whose shell nobody knows.</summary>
+/// <summary>Tests the scripts that run on remote machines with an unknown shell.</summary>
 public sealed class RemoteScriptTests
 {
     [Fact]

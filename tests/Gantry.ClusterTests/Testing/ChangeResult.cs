@@ -3,7 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>What the server said to a change.</summary>
+/// <summary>The server's response to a change.</summary>
 /// <param name="Change">Null when it refused.</param>
 /// <param name="Problem">Null when it did not.</param>
 internal sealed record ChangeResult(HttpStatusCode Status, StackChangeResponse? Change, ApiProblem? Problem)

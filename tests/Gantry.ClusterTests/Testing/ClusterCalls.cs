@@ -5,7 +5,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>What nearly every test does with a server: deploy and wait, with the whole story when it goes wrong.</summary>
+/// <summary>Common test steps: deploy and wait, with full diagnostics on failure.</summary>
 internal static class ClusterCalls
 {
     extension(ServerProcess server)

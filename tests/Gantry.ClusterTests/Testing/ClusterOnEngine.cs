@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>What a cluster has on the engine, seen from beside it: the engine is asked, never the server.</summary>
+/// <summary>Lists a cluster's objects by querying the engine directly, never the server.</summary>
 internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
 {
     private EngineObjectFilter Ours { get; } = EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}");

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>A namespace of the kernel whose number nobody else gets while this is held: that of a namespace that is gone is soon another's.</summary>
+/// <summary>Keeps a kernel namespace open, so that its number is not reused.</summary>
 internal sealed class HeldNamespace : IDisposable
 {
     private readonly SafeFileHandle _file;

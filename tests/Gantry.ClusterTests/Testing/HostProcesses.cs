@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>Who runs where, as /proc tells it: an engine that hangs or is dead cannot be asked.</summary>
+/// <summary>Finds processes through /proc, which also works when the engine hangs or is down.</summary>
 internal static class HostProcesses
 {
     public const int Kill = 9;

@@ -4,8 +4,8 @@ using Gantry.Worker.Docker;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// Looks every 200 ms and remembers when a slot had more running containers than it may, or fewer than it must, when
-/// something was not as in the first look that must never change, and when the server told of an older state than before.
+/// Checks invariants every 200 ms. Records slots with too many or too few running containers, changes to values that
+/// must stay constant, and server state that goes backwards.
 /// </summary>
 internal sealed class InvariantSampler : IAsyncDisposable
 {

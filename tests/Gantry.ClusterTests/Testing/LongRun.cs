@@ -1,6 +1,8 @@
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary><c>./dev test-long</c>: stories that <c>./dev test</c> tells once are told with every seed and every count.</summary>
+/// <summary>
+/// The mode of <c>./dev test-long</c>, which repeats the scenarios of <c>./dev test</c> with every seed and count.
+/// </summary>
 internal static class LongRun
 {
     public static bool IsAsked { get; } = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("GANTRY_LONG"));

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>A DNS server that knows the IPv4 address of one name and says of any other that there is none.</summary>
+/// <summary>A DNS server that resolves one name to an IPv4 address, and reports all others as nonexistent.</summary>
 internal sealed class OneNameServer : IAsyncDisposable
 {
     private const int DnsPort = 53;

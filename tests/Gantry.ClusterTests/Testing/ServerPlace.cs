@@ -2,7 +2,7 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>What a server stands on.</summary>
+/// <summary>The environment in which a test server runs.</summary>
 /// <param name="Engine">For looking from beside.</param>
 /// <param name="EngineSocket">Its own way to the engine.</param>
 internal sealed record ServerPlace(DockerEngine Engine, string EngineSocket)

@@ -1,6 +1,6 @@
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>What a command answered.</summary>
+/// <summary>The output of a command.</summary>
 /// <param name="Out">Standard output; of a terminal all that is on its screen in the end.</param>
 /// <param name="Error">Standard error; empty for a terminal, which has one stream.</param>
 internal sealed record Said(int ExitCode, string Out, string Error)

@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>
-/// What a person sees in the end of all that was printed: knows the sequences that Gantry writes, and refuses any other.
-/// As long as it must be, since nothing is lost that scrolled away. Colours stay in the text, as <c>\e[32m</c>.
+/// Emulates the final screen of a terminal, including scrollback. Supports the escape sequences that Gantry writes and
+/// rejects all others. Colours stay in the text, as <c>\e[32m</c>.
 /// </summary>
 internal sealed partial class Screen
 {

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>
-/// How many lines of progress a pipe sees, and whose comes first, is a matter of milliseconds: a service may be through before
-/// anybody looks. Of each the last line stays. How a service goes is not told, for the same reason.
+/// Normalizes progress output, whose number and order of lines depend on timing. Keeps only the last line of each
+/// service, without intermediate progress.
 /// </summary>
 internal static partial class SteadyProgress
 {

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>
-/// What a command printed with all that differs from run to run made the same: times, durations, usage, names and addresses
-/// given by this machine. Ids stay telling: one thing has one id all through a story.
+/// Normalizes output that varies between runs: times, durations, usage, and machine-specific names and addresses. Each
+/// object keeps one ID throughout a story.
 /// </summary>
 internal sealed partial class SteadyText
 {

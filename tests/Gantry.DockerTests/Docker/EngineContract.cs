@@ -7,7 +7,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.DockerTests.Docker;
 
-/// <summary>What both engines must do alike, container by container. The derived classes name the engine.</summary>
+/// <summary>Contract tests for containers, run against both engines. The derived classes name the engine.</summary>
 public abstract class EngineContract : IAsyncDisposable
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

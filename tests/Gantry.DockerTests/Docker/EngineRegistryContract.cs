@@ -3,7 +3,7 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.DockerTests.Docker;
 
-/// <summary>What both engines must do alike with images of a registry.</summary>
+/// <summary>Contract tests for registry images, run against both engines.</summary>
 public abstract class EngineRegistryContract : IAsyncLifetime
 {
     private readonly List<string> _pulled = [];

@@ -7,7 +7,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.DockerTests.Docker;
 
-/// <summary>What both engines must do alike with networks, ports and volumes.</summary>
+/// <summary>Contract tests for networks, ports and volumes, run against both engines.</summary>
 public abstract class EngineResourcesContract : IAsyncDisposable
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -5,7 +5,9 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.DockerTests.Docker;
 
-/// <summary>Listens on a unix socket and answers every request with the same bytes, or never: what a sick engine does.</summary>
+/// <summary>
+/// Simulates a faulty engine: listens on a unix socket and answers every request with the same bytes, or never.
+/// </summary>
 internal sealed class FakeEngineSocket : IAsyncDisposable
 {
     private readonly string _path = Path.Combine(

@@ -1,6 +1,8 @@
 namespace Gantry.Tests.Architecture;
 
-/// <summary>What docs/flows tells is what the cluster does: each has a scenario of its name, which names its places in the code.</summary>
+/// <summary>
+/// Checks that each document in docs/flows has a scenario of the same name, which names the relevant code.
+/// </summary>
 public sealed partial class FlowTests
 {
     [Fact]

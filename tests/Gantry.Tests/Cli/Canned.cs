@@ -8,7 +8,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Cli;
 
-/// <summary>Things as a server would tell of them, at the time where the tests' clock begins.</summary>
+/// <summary>Sample server responses, as of the start time of the test clock.</summary>
 internal static class Canned
 {
     public static readonly DateTimeOffset Now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);

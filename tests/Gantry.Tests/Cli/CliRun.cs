@@ -5,7 +5,7 @@ using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Cli;
 
-/// <summary>Runs command lines in this process, in a world of their own.</summary>
+/// <summary>Runs command lines in this process, in an isolated environment.</summary>
 internal sealed class CliRun
 {
     private readonly Dictionary<string, string> _variables = [];

@@ -3,7 +3,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Cli;
 
-/// <summary>What a command line asks the server for.</summary>
+/// <summary>Tests the requests that commands send to the server.</summary>
 public sealed class CommandTests
 {
     private const string TenMinutesAgo = "2029-12-31T23%3A50%3A00.0000000Z";

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Gantry.Tests.Cli;
 
-/// <summary>Files of a project that are none: without an end, or that wait for somebody.</summary>
+/// <summary>Tests project files that are not regular files: endless or blocking ones.</summary>
 public sealed class ComposeProjectFileReaderTests : IDisposable
 {
     private readonly TempFolder _project = new();

@@ -2,7 +2,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Tests.Cli;
 
-/// <summary>What is asked before a change, and what was said by then.</summary>
+/// <summary>Tests confirmation prompts and the output before them.</summary>
 public sealed class ConfirmationTests
 {
     private const string Put = "PUT /v1/stacks/shop";

@@ -6,7 +6,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Cli;
 
-/// <summary>Flags that fingers know from docker.</summary>
+/// <summary>Tests the flags that are compatible with Docker's.</summary>
 public sealed class DockerFlagTests
 {
     private const string Exec = "GET /v1/tasks/shop_web.1/exec";

@@ -2,7 +2,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Tests.Cli;
 
-/// <summary>An error says what to do next.</summary>
+/// <summary>Tests that errors suggest a next step.</summary>
 public sealed class HintTests
 {
     [Theory]

@@ -7,7 +7,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Gantry.Tests.Cli;
 
-/// <summary>A peer on a real unix socket that answers as it was told to, byte for byte.</summary>
+/// <summary>A server on a real unix socket that sends scripted responses, byte for byte.</summary>
 internal sealed class ScriptedServer : IAsyncDisposable
 {
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

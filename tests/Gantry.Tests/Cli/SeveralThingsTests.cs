@@ -2,7 +2,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Tests.Cli;
 
-/// <summary>Commands over several things of which some are not there.</summary>
+/// <summary>Tests commands on several objects, some of which do not exist.</summary>
 public sealed class SeveralThingsTests
 {
     private const string Missing = "There is no b.";

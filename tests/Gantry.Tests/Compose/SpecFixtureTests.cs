@@ -6,8 +6,8 @@ using Gantry.Model.Wire;
 namespace Gantry.Tests.Compose;
 
 /// <summary>
-/// Files as an earlier release read them. A hash that moves would replace every container of it at an upgrade, though nobody
-/// changed a file: never write one anew.
+/// Tests that spec hashes match those of an earlier release. A changed hash would replace containers on upgrade, so
+/// never regenerate a fixture.
 /// </summary>
 public sealed class SpecFixtureTests
 {

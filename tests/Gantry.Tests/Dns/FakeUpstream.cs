@@ -4,7 +4,9 @@ using Gantry.Worker.Dns;
 
 namespace Gantry.Tests.Dns;
 
-/// <summary>A resolver on loopback, UDP and TCP on one port, that replies what the test says. Null is silence.</summary>
+/// <summary>
+/// A resolver on loopback, UDP and TCP on one port, that sends scripted replies. Null means no reply.
+/// </summary>
 internal sealed class FakeUpstream : IAsyncDisposable
 {
     private readonly DnsSocket _socket = DnsSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0));

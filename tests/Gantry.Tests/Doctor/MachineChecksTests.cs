@@ -3,7 +3,7 @@ using Gantry.Doctor;
 
 namespace Gantry.Tests.Doctor;
 
-/// <summary>Every verdict on a machine, with the words that a person reads.</summary>
+/// <summary>Tests every machine check result and its message.</summary>
 public sealed class MachineChecksTests
 {
     private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;

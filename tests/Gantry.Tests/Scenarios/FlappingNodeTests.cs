@@ -4,7 +4,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Scenarios;
 
-/// <summary>Nodes that are heard for five seconds and silent for nine, for five minutes.</summary>
+/// <summary>
+/// Tests nodes that are alternately reachable for five seconds and unreachable for nine, for five minutes.
+/// </summary>
 public sealed class FlappingNodeTests
 {
     private const int Seconds = 300;

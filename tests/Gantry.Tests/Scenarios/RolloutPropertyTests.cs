@@ -5,7 +5,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Scenarios;
 
-/// <summary>What holds of every update, whatever the file asks for and whether the new version works.</summary>
+/// <summary>
+/// Tests the invariants of every update, whatever the file asks for and whether the new version works.
+/// </summary>
 public sealed class RolloutPropertyTests
 {
     private const int Updates = 60;

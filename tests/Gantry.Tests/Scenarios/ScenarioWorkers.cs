@@ -14,7 +14,7 @@ namespace Gantry.Tests.Scenarios;
 /// health check that a scenario answers.
 /// </summary>
 /// <param name="inbox">Of the manager that runs now.</param>
-/// <param name="answers">Whether a node can be heard, and hears.</param>
+/// <param name="answers">Whether a node is connected.</param>
 internal sealed class ScenarioWorkers(StateStore store, TimeProvider time, Func<TaskStatusInbox> inbox, Func<NodeId, bool> answers)
 {
     private static readonly TimeSpan PullSilence = TimeSpan.FromMinutes(5);

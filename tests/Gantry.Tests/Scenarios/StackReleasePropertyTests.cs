@@ -5,7 +5,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Scenarios;
 
-/// <summary>What holds of a release of several services, whatever happens to the cluster meanwhile.</summary>
+/// <summary>Tests the invariants of a release of several services, whatever happens to the cluster meanwhile.</summary>
 public sealed class StackReleasePropertyTests
 {
     private const int Releases = 25;

@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.WorkerLink;
 
-/// <summary>The cluster's CA is replaced while nodes work: who is let in by which one, and when the one before is over.</summary>
+/// <summary>
+/// Tests CA rotation with active nodes: which certificates are accepted, and when the old CA is dropped.
+/// </summary>
 public sealed class CaRotationTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

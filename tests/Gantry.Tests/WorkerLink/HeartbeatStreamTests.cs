@@ -8,7 +8,7 @@ using Gantry.Worker.Session.Https;
 
 namespace Gantry.Tests.WorkerLink;
 
-/// <summary>Signs of life go over a request that may last for months: what holds for each request holds for each of them.</summary>
+/// <summary>Tests that per-request checks also apply to each heartbeat on a long-lived stream.</summary>
 public sealed class HeartbeatStreamTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

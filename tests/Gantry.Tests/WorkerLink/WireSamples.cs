@@ -11,7 +11,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Tests.WorkerLink;
 
-/// <summary>One message of each kind with all that it can say, and what a version to come may say beyond that.</summary>
+/// <summary>One fully populated message of each kind, with the additions that a future version might send.</summary>
 internal static class WireSamples
 {
     private static readonly DateTimeOffset Time = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -3,6 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Cluster;
 
+/// <summary>Defines the table that lists task moves.</summary>
 internal static class TaskMoveTableDefinition
 {
     public static TableDefinition<RebalanceMove> Create() => new(

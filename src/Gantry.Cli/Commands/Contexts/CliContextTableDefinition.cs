@@ -2,6 +2,7 @@ using Gantry.Cli.Output;
 
 namespace Gantry.Cli.Commands.Contexts;
 
+/// <summary>Defines the table that lists CLI contexts.</summary>
 internal static class CliContextTableDefinition
 {
     public static TableDefinition<CliContextItem> Create() => new(

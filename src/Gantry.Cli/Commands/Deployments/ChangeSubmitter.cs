@@ -47,7 +47,7 @@ internal sealed class ChangeSubmitter(CommandContext session)
             session.Printer.Warning(warning);
         if (answer.DeploymentId is not { } id)
         {
-            // For other changes a warning says what already holds, for example that the stack is stopped.
+            // For other changes a warning describes the existing state, for example that the stack is stopped.
             if (!isSilent && isDeploy)
                 session.Printer.Line($"{answer.Plan.Stack} is already up to date.");
             return ExitCode.Ok;
@@ -128,7 +128,7 @@ internal sealed class ChangeSubmitter(CommandContext session)
         foreach (var service in services.Where(s => s.Blocked is not null && !IsCause(deployment, s)))
             session.Printer.Note($"{deployment.Stack}_{service.Service}: {service.Blocked}");
 
-        // Often it says more than the exit code, and the container may be gone when somebody looks.
+        // The output is often more useful than the exit code, and the container may be gone when the user checks.
         if (deployment.Failures.FirstOrDefault(f => f.Output is not null) is { Output: { } output } failure)
         {
             session.Printer.Note($"Last output of {failure.Task}{(failure.Node is { } node ? $" on node {node}" : "")}:");

@@ -4,6 +4,7 @@ using Gantry.Model.Deployments;
 
 namespace Gantry.Cli.Commands.Deployments;
 
+/// <summary>Defines the table that lists deployments.</summary>
 internal static class DeploymentTableDefinition
 {
     public static TableDefinition<Deployment> Create() => new(

@@ -4,6 +4,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Events;
 
+/// <summary>Defines the table that lists events.</summary>
 internal static class EventTableDefinition
 {
     /// <param name="names">Names of nodes and tasks, for which events have only ids; null if no filter needs them.</param>

@@ -4,6 +4,7 @@ using Gantry.Model.Jobs;
 
 namespace Gantry.Cli.Commands.Jobs;
 
+/// <summary>Defines the table that lists job runs.</summary>
 internal static class JobRunTableDefinition
 {
     public static TableDefinition<JobRun> Create() => new(

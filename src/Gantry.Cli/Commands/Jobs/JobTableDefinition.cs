@@ -3,6 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Jobs;
 
+/// <summary>Defines the table that lists jobs.</summary>
 internal static class JobTableDefinition
 {
     public static TableDefinition<JobItem> Create() => new(

@@ -8,7 +8,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Cli.Commands.Jobs;
 
-/// <summary>Shows what a command that runs once writes, until it has ended.</summary>
+/// <summary>Shows the output of a one-off command until it ends.</summary>
 internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
 {
     /// <param name="exec">The command, for a container that waits for it; null when the container runs it itself.</param>
@@ -29,7 +29,7 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
         }
         finally
         {
-            // Nothing is left of an open container, nor of one whose user has interrupted it.
+            // Remove the container if it only waited for an exec command, or if the user interrupted it.
             if (exec is not null || ct.IsCancellationRequested)
                 await CancelAsync();
         }

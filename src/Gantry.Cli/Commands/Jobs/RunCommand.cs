@@ -29,7 +29,9 @@ internal static class RunCommand
             });
     }
 
-    /// <returns>Null when the container runs the command itself: then it goes on if the connection breaks.</returns>
+    /// <returns>
+    /// Null when the container runs the command itself: then it keeps running if the connection breaks.
+    /// </returns>
     private static ExecRequest? RequestOf(CommandContext session, IReadOnlyList<string> words, bool isInteractive, bool isTerminal, bool isDetached)
     {
         if (!isInteractive && !isTerminal)

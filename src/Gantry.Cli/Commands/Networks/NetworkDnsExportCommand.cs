@@ -78,7 +78,7 @@ internal static class NetworkDnsExportCommand
         ];
     }
 
-    // The file may call a port anything, also what a zone file takes for a record.
+    // A port name can be any text, including text that a zone file would parse as a record.
     private static bool IsLabel(string? name) => name is { Length: > 0 and < 63 } && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
 
     private static string? Virtual(ServiceEndpointStatus service) => service.Replicas.Count > 0 ? service.VirtualAddress : null;

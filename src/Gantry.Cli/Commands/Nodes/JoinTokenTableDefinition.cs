@@ -4,6 +4,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Cli.Commands.Nodes;
 
+/// <summary>Defines the table that lists join tokens.</summary>
 internal static class JoinTokenTableDefinition
 {
     public static TableDefinition<JoinTokenItem> Create() => new(

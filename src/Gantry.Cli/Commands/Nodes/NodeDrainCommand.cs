@@ -38,7 +38,10 @@ internal static class NodeDrainCommand
             });
     }
 
-    /// <summary>Says what cannot leave the node, and moves its volumes on request. The server refuses a drain that leaves volumes behind.</summary>
+    /// <summary>
+    /// Reports what cannot leave the node, and moves its volumes on request. The server refuses a drain that leaves
+    /// volumes behind.
+    /// </summary>
     /// <returns>The exit code of the moves.</returns>
     private static async Task<int> PrepareAsync(CommandContext session, string node, bool movesVolumes, bool isForced, CancellationToken ct)
     {
@@ -53,7 +56,7 @@ internal static class NodeDrainCommand
         return movesVolumes ? await MoveVolumesAsync(session, node, plan, ct) : ExitCode.Ok;
     }
 
-    // The node stays active meanwhile: if a move fails, its services go on there.
+    // The node stays active meanwhile: if a move fails, its services keep running there.
     private static async Task<int> MoveVolumesAsync(CommandContext session, string node, DrainPlan plan, CancellationToken ct)
     {
         for (var done = new HashSet<string>(); plan.Volumes.FirstOrDefault(v => v.Target is not null && done.Add(v.Name)) is { Target: { } target } volume;)

@@ -4,6 +4,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Cli.Commands.Nodes;
 
+/// <summary>Defines the table that lists nodes.</summary>
 internal static class NodeTableDefinition
 {
     public static TableDefinition<NodeItem> Create() => new(

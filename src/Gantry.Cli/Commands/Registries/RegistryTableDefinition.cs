@@ -3,6 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Registries;
 
+/// <summary>Defines the table that lists registry logins.</summary>
 internal static class RegistryTableDefinition
 {
     public static TableDefinition<RegistryItem> Create() => new(

@@ -19,7 +19,7 @@ internal static class SecretHistoryCommands
             session.Printer.Note($"The next deploy of stack {stack} replaces this value with the one from its files. To keep this value, also change it in these files.");
     }
 
-    /// <summary>The command does not wait for the restarts, so it says how to.</summary>
+    /// <summary>Prints how to wait for the restarts, since the command does not.</summary>
     public static void NoteRestarts(CommandContext session, SecretItem item)
     {
         foreach (var restart in item.Restarts)

@@ -4,6 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Cli.Commands.Services;
 
+/// <summary>Defines the table that lists services.</summary>
 internal static class ServiceTableDefinition
 {
     public static TableDefinition<ServiceItem> Create() => new(

@@ -3,6 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Stacks;
 
+/// <summary>Defines the table that lists stacks.</summary>
 internal static class StackTableDefinition
 {
     public static TableDefinition<StackItem> Create() => new(

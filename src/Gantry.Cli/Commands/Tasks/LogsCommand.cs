@@ -74,6 +74,7 @@ internal static class LogsCommand
     };
 }
 
+/// <summary>Selects the log lines to read.</summary>
 /// <param name="Since">RFC 3339.</param>
 /// <param name="Tail">Null: all lines.</param>
 internal sealed record LogQuery(bool Follow, string? Since, string? Until, string? Tail)
@@ -85,4 +86,5 @@ internal sealed record LogQuery(bool Follow, string? Since, string? Until, strin
         path, ("follow", ApiPathBuilder.Flag(Follow)), ("since", Since), ("until", Until), ("tail", Tail), ("run", Run?.ToString(CultureInfo.InvariantCulture)));
 }
 
+/// <summary>Controls how log lines are printed.</summary>
 internal sealed record LogOutputOptions(bool ShowsTime, bool ShowsTask, bool IsRaw, bool IsJson);

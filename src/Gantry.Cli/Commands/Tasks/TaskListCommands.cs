@@ -146,8 +146,8 @@ internal static class TaskListCommands
 internal sealed record TaskSelector((string Name, string? Value) Query, Func<TaskItem, bool>? Scope = null, int ExitCode = Output.ExitCode.Ok)
 {
     /// <summary>
-    /// Whether stacks, services or nodes were named. Then the previous tasks are shown too, as docker does: they say why
-    /// a service fails. A list of everything would be mostly history.
+    /// Whether stacks, services or nodes were named. Then the previous tasks are shown too, as docker does: they show
+    /// why a service fails. A list of everything would be mostly history.
     /// </summary>
     public bool IsNamed => Query.Value is not null || Scope is not null;
 }

@@ -3,6 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Usage;
 
+/// <summary>Defines the table of resource usage by service.</summary>
 internal static class ServiceUsageTableDefinition
 {
     public static TableDefinition<ServiceResourceUsage> Create() => new(

@@ -3,6 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Usage;
 
+/// <summary>Defines the table of resource usage by task.</summary>
 internal static class TaskUsageTableDefinition
 {
     public static TableDefinition<TaskResourceUsage> Create() => new(

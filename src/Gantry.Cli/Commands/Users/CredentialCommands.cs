@@ -6,7 +6,9 @@ using Gantry.Model.Users;
 
 namespace Gantry.Cli.Commands.Users;
 
-/// <summary><c>gantry token …</c> and <c>gantry key …</c>: what programs and other machines log in with.</summary>
+/// <summary>
+/// <c>gantry token …</c> and <c>gantry key …</c>: the credentials that programs and other machines log in with.
+/// </summary>
 internal static class CredentialCommands
 {
     public static Command Create(SharedArguments parts) =>

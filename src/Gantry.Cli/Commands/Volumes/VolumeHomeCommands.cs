@@ -81,7 +81,7 @@ internal static class VolumeHomeCommands
     private static async Task<int> ChangeAsync(
         CommandContext session, Func<bool, ApiRequest> createRequest, string question, string result, VolumeServiceMonitor? monitor, CancellationToken ct)
     {
-        // A refusal comes before the question.
+        // Run a dry run first, so that errors appear before the confirmation prompt.
         await session.Api.SendAsync(createRequest(true), ct);
         if (!session.IsDryRun)
         {

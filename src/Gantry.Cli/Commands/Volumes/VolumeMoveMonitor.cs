@@ -61,7 +61,7 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
         }
     }
 
-    // A restarted server says how the move has ended.
+    // A restarted server reports how the move has ended.
     private async Task<VolumeItem> GetVolumeAsync(CancellationToken ct)
     {
         for (var started = session.Time.GetTimestamp(); ; await Task.Delay(PollInterval, session.Time, ct))

@@ -19,7 +19,7 @@ internal static class VolumeRemovalCommands
         var command = new Command("rm", "Remove one or more volumes and their data. No service may use the data") { Aliases = { "remove" } };
         return command.With(volumes, node, parts.Common.Yes, parts.Common.DryRun).Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(volumes), async name =>
         {
-            // The preview refuses mistyped and used ones before the question.
+            // The preview rejects unknown and in-use volumes before the confirmation prompt.
             var preview = await RemoveAsync(session, name, session.Get(node), isDryRun: true, ct);
             return await RemoveAllAsync(session, [preview], session.Get(node), ct);
         }, ct));
@@ -40,7 +40,7 @@ internal static class VolumeRemovalCommands
         });
     }
 
-    /// <summary>Asks all nodes for the use of their volumes, and says which did not answer.</summary>
+    /// <summary>Queries all nodes for their volume usage, and reports those that did not respond.</summary>
     /// <param name="isMeasured">With sizes.</param>
     public static async Task<IReadOnlyList<VolumeDiskUsage>> UsesAsync(CommandContext session, bool isMeasured, CancellationToken ct)
     {

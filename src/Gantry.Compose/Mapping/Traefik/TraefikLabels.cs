@@ -47,7 +47,7 @@ internal sealed class TraefikLabels
             node._isRead = true;
     }
 
-    /// <summary>Returns the full names of the labels from here down that nobody has read.</summary>
+    /// <summary>Returns the full names of the labels from here down that have not been read.</summary>
     public IEnumerable<string> FindUnread() => Flatten().Where(node => !node._isRead).Select(node => node._label?.Name).OfType<string>();
 
     private IEnumerable<TraefikLabels> Flatten() => _children.Values.SelectMany(child => child.Flatten()).Prepend(this);

@@ -54,7 +54,8 @@ internal static class TraefikRouteSelector
             .Select(match => match.Router).OrderByDescending(GetRank).ToList();
         var router = candidates[0];
 
-        // Traefik's prefixes may end within a segment, and what a router protects must not fall to another.
+        // Traefik's prefixes may end within a segment, and paths that one router protects must not fall through to
+        // another.
         var choice = new Match(router, host, (router.IsGuard || !router.IsPublic) && !path.EndsWith('/') ? $"{path}*" : path);
         return router is { Problem: null } and ({ ServesHttps: true } or { RedirectsToHttps: true })
             ? choice with { Tls = IngressTlsKeywords.Auto, AllowsHttp = IsSameOverHttp(router, candidates) }

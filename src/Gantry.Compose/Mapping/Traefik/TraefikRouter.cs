@@ -23,6 +23,6 @@ internal sealed record TraefikRouter(string Name, string Service, IReadOnlyList<
 
     public bool IsPublic => ServesHttp || ServesHttps;
 
-    /// <summary>Whether its requests must not fall to a router that lets everybody in.</summary>
+    /// <summary>Whether its requests must not fall through to an unrestricted router.</summary>
     public bool IsGuard => HasUnknownMiddleware || Route.RestrictsAccess();
 }

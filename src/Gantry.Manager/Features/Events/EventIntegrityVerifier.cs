@@ -9,7 +9,7 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner k
 {
     public async Task<EventIntegrityReport> RunAsync(CancellationToken ct)
     {
-        // A seal is in the store before it is remembered, so it must be read later.
+        // A seal is stored before the checkpoint is updated, so read the checkpoint first.
         var newest = key.Newest;
         var state = store.Current;
         var found = new EventLogTamperingCollector(state.Revision.Epoch);

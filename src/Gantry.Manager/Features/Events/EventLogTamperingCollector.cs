@@ -6,7 +6,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Events;
 
-/// <summary>Collects what is wrong with events, each with its neighbours. Events are added in their order.</summary>
+/// <summary>Collects tampering findings, each with its neighbouring events. Events must be added in order.</summary>
 /// <param name="epoch">The epoch of the store.</param>
 internal sealed class EventLogTamperingCollector(long epoch)
 {
@@ -17,10 +17,10 @@ internal sealed class EventLogTamperingCollector(long epoch)
     private EventBatchRow? _last;
     private int _events;
 
-    /// <summary>How many of the problems know the event after them.</summary>
+    /// <summary>The number of findings whose following event is already known.</summary>
     private int _closed;
 
-    /// <summary>An event that is as it was written.</summary>
+    /// <summary>Adds an unmodified event.</summary>
     public void Add(EventBatchRow row)
     {
         _events += row.Count;

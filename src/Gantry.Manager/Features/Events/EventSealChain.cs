@@ -56,7 +56,7 @@ internal static class EventSealChain
         ? seals[expired]
         : key.Sign(seals[^1] with { After = seals[^1].Until, Events = 0, Marks = [], Previous = seals[^1].Mac, LostUntil = null }));
 
-    // A seal that somebody changed stays as it is: with a new MAC it would look sound.
+    // A tampered seal is left unchanged: a new MAC would make it look valid.
     private static bool Grows(EventSeal last, DateTimeOffset now, EventSealSigner key) =>
         !EventSealSigner.IsFull(last) && (last.Events == 0 || last.Oldest > now - LongestSpan) && LostAfter(last, key) is null && key.IsSound(last);
 

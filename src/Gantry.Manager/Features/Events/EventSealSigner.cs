@@ -8,8 +8,9 @@ using Gantry.Model.Events;
 namespace Gantry.Manager.Features.Events;
 
 /// <summary>
-/// Makes and checks seals of events. Its key lies in the key folder, not in the store: whoever can only write the store
-/// can make no seal. Beside it lies how far events were sealed, so that the newest ones cannot be removed with their seals.
+/// Creates and verifies event seals. The key is in the key folder, so write access to the store is not enough to forge
+/// a seal. A checkpoint beside the key records the newest sealed event, so that removal of the newest events and their
+/// seals is detected.
 /// </summary>
 /// <remarks>It is not the data key, because rotating that one would make all seals worthless.</remarks>
 internal sealed class EventSealSigner
@@ -33,7 +34,7 @@ internal sealed class EventSealSigner
         _newest = newest;
     }
 
-    // What is MACed must not be mistaken for something else that is.
+    // Domain separation: a MAC for one purpose must not be valid for another.
     private enum MacPurpose : byte
     {
         Mark = 1,
@@ -65,7 +66,7 @@ internal sealed class EventSealSigner
         _newest = newest;
     }
 
-    /// <summary>Whether somebody with this key made the seal, and nobody changed it since.</summary>
+    /// <summary>Whether the seal was created with this key and is unmodified.</summary>
     public bool IsSound(EventSeal seal) => CryptographicOperations.FixedTimeEquals(seal.Mac, MacOf(seal));
 
     /// <summary>Whether everything before this seal was removed because it expired.</summary>

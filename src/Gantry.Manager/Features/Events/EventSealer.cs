@@ -33,7 +33,7 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
         }
         catch (OperationCanceledException) when (leadership.IsCancellationRequested)
         {
-            // While no server runs, the store is easiest to change.
+            // Seal before shutdown: the store is easiest to tamper with while the server is stopped.
             await SealAsync(CancellationToken.None);
             throw;
         }

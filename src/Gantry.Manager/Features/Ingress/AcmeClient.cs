@@ -34,7 +34,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     /// <param name="way"><see cref="OverHttp"/> or <see cref="OverTls"/>.</param>
     /// <param name="prove">Makes the answer to a token available at the host.</param>
     /// <param name="request">The signing request, DER.</param>
-    /// <returns>The certificate and those between it and the root, PEM.</returns>
+    /// <returns>The certificate and its intermediates, PEM.</returns>
     /// <exception cref="AcmeException">The server refused.</exception>
     /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
     public async Task<string> ObtainAsync(string host, string? email, string way, Func<string, Task> prove, byte[] request, CancellationToken ct)
@@ -114,7 +114,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
             {
                 var problem = ParsedOf(await response.Content.ReadAsStringAsync(ct)) ?? new JsonObject();
 
-                // Servers forget nonces at will, and expect another attempt.
+                // Servers may invalidate a nonce at any time and expect the client to retry.
                 var isForgotten = problem["type"]?.ToString().EndsWith(":badNonce", StringComparison.Ordinal) is true;
                 if (!isForgotten || attempt == MostTries)
                     throw Refused(response, problem);

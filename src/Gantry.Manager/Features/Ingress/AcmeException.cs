@@ -1,11 +1,11 @@
 namespace Gantry.Manager.Features.Ingress;
 
-/// <summary>An ACME server did not do what it was asked for; the message says why, as far as it told.</summary>
+/// <summary>An ACME request failed. The message includes the server's reason, if any.</summary>
 internal sealed class AcmeException(string message) : Exception(message)
 {
-    /// <summary>The server did not find the answer at the host. Another way may work.</summary>
+    /// <summary>The server could not validate the challenge. Another challenge type may work.</summary>
     public bool IsUnproven { get; init; }
 
-    /// <summary>How long the server wants to be left alone. Null: it did not say.</summary>
+    /// <summary>The retry delay requested by the server; null if it sent none.</summary>
     public TimeSpan? RetryAfter { get; init; }
 }

@@ -1,7 +1,7 @@
 namespace Gantry.Manager.Features.Ingress;
 
 /// <summary>The ACME server that issues certificates for <c>tls: auto</c>.</summary>
-/// <param name="Email">Told to the server, for notices. Null: none.</param>
+/// <param name="Email">The contact address for notices from the server; null if there is none.</param>
 /// <param name="Roots">PEM of the CAs that the server's own certificate may have; null: those of this machine.</param>
 internal sealed record AcmeSettings(Uri Directory, string? Email = null, string? Roots = null)
 {

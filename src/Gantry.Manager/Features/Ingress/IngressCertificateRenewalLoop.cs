@@ -20,12 +20,12 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
     private const int HttpPort = 80;
     private const int HttpsPort = 443;
 
-    /// <summary>Changes of the store come by the hundred; certificates are not in such a hurry.</summary>
+    /// <summary>Limits the loop's frequency: the store changes often, and certificates are not urgent.</summary>
     private static readonly TimeSpan ShortestPeriod = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan LongestPeriod = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long until every ingress answers a new challenge. They are told at once; this is what a busy node takes.</summary>
+    /// <summary>The time allowed for a new challenge to reach every ingress, including those on busy nodes.</summary>
     private static readonly TimeSpan Spreading = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMinutes(1);
@@ -148,7 +148,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         {
             OperationCanceledException => "The ACME server did not respond in time",
 
-            // The outer one only says that TLS failed.
+            // The outer exception only reports that TLS failed.
             HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: { } inner } => inner.Message,
             _ => failure.Message,
         };
@@ -234,4 +234,5 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
     private partial void LogFailed(string host, string reason);
 }
 
+/// <summary>A certificate that an ingress route needs.</summary>
 internal sealed record RequiredIngressCertificate(string Name, string Host, IngressCertificateSource Source);

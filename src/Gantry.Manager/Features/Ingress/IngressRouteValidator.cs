@@ -5,7 +5,7 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Ingress;
 
-/// <summary>Finds routes of a stack that would answer nothing, or not as its file says. Pure.</summary>
+/// <summary>Finds routes of a stack that would serve nothing, or would not behave as declared. Pure.</summary>
 internal static class IngressRouteValidator
 {
     public static IEnumerable<string> Problems(Snapshot state, StackSpec stack)

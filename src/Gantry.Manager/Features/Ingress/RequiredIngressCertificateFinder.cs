@@ -33,7 +33,7 @@ internal static class RequiredIngressCertificateFinder
         {
             yield return new RequiredIngressCertificate(GeneratedIngressCertificateNames.OfAcme(host), host, IngressCertificateSource.Acme);
 
-            // Shown until the other one is there.
+            // Served until the ACME certificate is issued.
             if (state.FindCertificate(GeneratedIngressCertificateNames.OfAcme(host)) is not { Version: > 0 })
                 yield return new RequiredIngressCertificate(GeneratedIngressCertificateNames.OfInternal(host), host, IngressCertificateSource.Internal);
         }

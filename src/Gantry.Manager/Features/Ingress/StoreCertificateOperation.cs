@@ -10,7 +10,7 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.Manager.Features.Ingress;
 
-/// <summary>Stores a certificate that a user has, its key encrypted, or replaces it. Nodes show it at once.</summary>
+/// <summary>Stores or replaces a user-supplied certificate and encrypts its key. Nodes serve it immediately.</summary>
 internal sealed partial class StoreCertificateOperation(StateStore store, DataKeyCipher box, TimeProvider time)
 {
     public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(

@@ -25,7 +25,10 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             dryRun,
             ct);
 
-    /// <summary>Whether the service is a container that waits for the commands of a client, who may leave without a word.</summary>
+    /// <summary>
+    /// Whether the service is an idle container that waits for commands from a client, which may disconnect without
+    /// notice.
+    /// </summary>
     public static bool IsOpen(Service service) => service.OneOffOf is not null && service.Container.Command?.SequenceEqual(Wait) == true;
 
     internal static ObjectChangeOutcome<JobRun> Apply(ChangeContext context, ServiceId id, OneOffCommandRequest request, ServiceEtagPrecondition condition)

@@ -6,7 +6,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Networks;
 
-/// <summary>Compares where nodes lead clients with the containers that run. Pure.</summary>
+/// <summary>Compares the routing targets of the nodes with the running containers. Pure.</summary>
 internal static class NetworkConsistencyCheck
 {
     private const string Loopback = "127.0.0.1";

@@ -5,7 +5,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Networks;
 
-/// <summary>Asks all nodes how their networks are, and finds what does not agree.</summary>
+/// <summary>Collects the network state of all nodes and finds inconsistencies.</summary>
 internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
 {
     private const int LongestAnswer = 1 << 24;

@@ -3,7 +3,9 @@ using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Features.Nodes;
 
-/// <summary>Limits the request rate per node: a node that floods the manager is told to wait, and the others are not affected.</summary>
+/// <summary>
+/// Limits the request rate per node: a node that floods the manager is throttled, and the others are not affected.
+/// </summary>
 internal sealed class NodeRateLimiter(TimeProvider time)
 {
     /// <summary>

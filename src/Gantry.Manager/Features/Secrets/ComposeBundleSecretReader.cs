@@ -42,7 +42,7 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
         }
     }
 
-    /// <returns>For people; null when the value is small enough.</returns>
+    /// <returns>User-facing text; null when the value is small enough.</returns>
     public static string? TooLarge(SecretKind kind, string name, byte[] value) =>
         (kind == SecretKind.Config ? MaxConfigBytes : MaxSecretBytes) is var limit && value.Length > limit
             ? $"The {SecretKindNames.Of(kind)} {name} has {value.Length} bytes; the limit is {limit}. Put large files into an image or a volume."
@@ -50,7 +50,7 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
 
     public EncryptedSecretValue Draft(SecretKind kind, string name, byte[] value) => new(kind, name, box.Seal(value), box.Fingerprint(value));
 
-    // Compose files say ./nginx.conf for what people call nginx.conf.
+    // Compose files may write nginx.conf as ./nginx.conf.
     private static BundleFile? FileOf(Bundle bundle, string? path)
     {
         return bundle.Files.FirstOrDefault(f => Plain(f.Path) == Plain(path));

@@ -33,7 +33,7 @@ internal static class SecretTemplateChecks
     }
 
     /// <summary>Checks a new value for the services that use it as a template.</summary>
-    /// <returns>For people; null when there is nothing wrong.</returns>
+    /// <returns>User-facing text; null when there is nothing wrong.</returns>
     public static string? Problem(Snapshot state, DataKeyCipher box, EncryptedSecretValue draft)
     {
         var problems = SecretConsumerFinder.Of(state, draft.Kind, draft.Name).SelectMany(s => Problems(state, box, s.Spec, [draft])).Distinct().ToList();

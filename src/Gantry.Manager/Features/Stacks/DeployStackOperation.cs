@@ -178,7 +178,7 @@ internal sealed class DeployStackOperation(
         if (newest is not { State: DeploymentState.Failed, Reason: var failure })
             return new StackChangeOutcome.Unchanged(stack.Name);
 
-        // What was given up gets another attempt: the cause may have been outside of the file.
+        // Retry services that were given up: the cause may have been outside the file.
         foreach (var service in context.Tx.State.ServicesOf(stack.Name).ToList())
             context.Tx.Put(service with { HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now });
 

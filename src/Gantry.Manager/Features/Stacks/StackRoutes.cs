@@ -73,7 +73,7 @@ internal sealed class StackRoutes(ControlApiDependencies api, DeployStackOperati
             ("runJobs", "If true, also runs the pre_deploy commands and other one-time jobs of that revision."));
         routes.List("/v1/stacks/{name}/revisions", "Returns the stored revisions of a stack, newest first.", http => StackLists.CreateRevisionList(api.Store.Current.StackNamed(http.RouteText("name")).Name), [404]);
 
-        // Files often contain passwords, which whoever may only look does not need.
+        // The files often contain passwords, which viewers do not need.
         routes.Read(
             AccessLevel.Write,
             StackScopedRoleAccess.None,

@@ -60,7 +60,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
     {
         if (start.User is { Length: > 0 } user && http.Caller.RefuseUse(StackHostPrivilegeDetector.OfUser(api.Store.Current, "--user", user)) is { } forbidden)
         {
-            // For DeniedRequestRecorder: it is too late for status 403.
+            // Read by DeniedRequestRecorder, because it is too late to send status 403.
             http.Features.Set(forbidden);
             return forbidden.Reason;
         }
@@ -81,11 +81,11 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
         }
         catch (Exception unsaved) when (unsaved is StoreUnavailableException or StoreConflictException)
         {
-            // Whoever has to free a full disk may need the command for it.
+            // Run the command anyway: it may be needed to free a full disk.
         }
     }
 
-    // Nobody else ends a container of 'gantry run -it' whose client was killed or lost its connection.
+    // Nothing else stops a 'gantry run -it' container whose client was killed or disconnected.
     private async Task EndOpenAsync(ServiceTask task, HttpContext http)
     {
         if (api.Store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsOpen(service))

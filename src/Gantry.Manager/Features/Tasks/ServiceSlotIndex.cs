@@ -7,7 +7,10 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Tasks;
 
-/// <summary>Which tasks of a service lists show, and which share a slot. Worked out once for all who watch, and for all changes of a burst.</summary>
+/// <summary>
+/// Indexes a service's tasks by slot and by visibility in lists. Computed once for all watchers and for each burst of
+/// changes.
+/// </summary>
 internal sealed class ServiceSlotIndex
 {
     // The key is replaced whenever a task of the service changes.

@@ -113,7 +113,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
         }
     }
 
-    /// <summary>Reads the output of a task until the task has ended, however often its worker is away.</summary>
+    /// <summary>Reads the output of a task until the task has ended, resuming whenever its worker reconnects.</summary>
     private async Task PumpAsync(ServiceTask task, LogPosition position, TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
     {
         // Whether it has ended is checked before reading: what it wrote until then is complete afterwards.

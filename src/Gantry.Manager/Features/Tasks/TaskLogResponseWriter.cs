@@ -80,7 +80,7 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
         await WriteAsync(lines, http.Response.BodyWriter, ct);
     }
 
-    /// <summary>Sends together what is there together: containers write thousands of lines a second.</summary>
+    /// <summary>Writes the available lines in batches: containers can log thousands of lines a second.</summary>
     private static async Task WriteAsync(IAsyncEnumerator<LogLine> lines, PipeWriter writer, CancellationToken ct)
     {
         var unsent = 0;

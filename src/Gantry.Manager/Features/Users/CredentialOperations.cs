@@ -10,7 +10,7 @@ using Gantry.Model.Users;
 
 namespace Gantry.Manager.Features.Users;
 
-/// <summary>Creates, checks and revokes what users prove their identity with.</summary>
+/// <summary>Creates, verifies and revokes user credentials.</summary>
 internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, IdGenerator ids, TimeProvider time)
 {
     private const int SecretBytes = 32;
@@ -26,7 +26,9 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
 
     private readonly string _firstUserCode = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(10));
 
-    /// <summary>With which the first user is created; null when there are users already. Until the server restarts.</summary>
+    /// <summary>
+    /// The code required to create the first user; null if users exist. Valid until the server restarts.
+    /// </summary>
     public string? FirstUserCode => store.Current.Users.Any() ? null : _firstUserCode;
 
     /// <returns>Null when the text is not, or no longer, that of a credential.</returns>
@@ -58,7 +60,9 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
         return CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(expected), Encoding.ASCII.GetBytes(signature)) ? UserAccessResolver.Of(store.Current, known, time.GetUtcNow()) : null;
     }
 
-    /// <summary>What the holder of a credential may do now; null when they may not use it any more.</summary>
+    /// <summary>
+    /// Returns the current permissions of a credential's holder; null if the credential is no longer valid.
+    /// </summary>
     public Caller? Now(CredentialId id) => store.Current.Find(id) is { } known ? UserAccessResolver.Of(store.Current, known, time.GetUtcNow()) : null;
 
     /// <summary>Remembers that a credential is in use.</summary>
@@ -79,7 +83,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
         }
         catch (Exception unsaved) when (unsaved is StoreUnavailableException or StoreConflictException)
         {
-            // A full disk is no reason to refuse whoever wants to look.
+            // A full disk must not block read requests.
         }
     }
 

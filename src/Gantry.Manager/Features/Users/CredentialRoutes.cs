@@ -61,7 +61,7 @@ internal sealed class CredentialRoutes(ControlApiDependencies api, CredentialOpe
             });
     }
 
-    // What it creates could do everything that its user may do, and would outlive it.
+    // A new credential could have all of the user's permissions and outlive the limited one.
     private static void RefuseLimited(Caller caller)
     {
         if (caller is { IsLimited: true, Access: < AccessLevel.Admin })

@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>
-/// Records which user tried what they may not do. The first attempt is recorded at once, further ones of the same kind are
-/// counted: somebody who tries for two weeks must not push all other events out of the store.
+/// Records denied requests by user. The first attempt is recorded immediately and repeats are aggregated, so that
+/// persistent attempts cannot push other events out of the store.
 /// </summary>
 internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
 {

@@ -10,7 +10,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Users;
 
-/// <summary>Logs users in and out. Guessing is slowed down for each address, so that nobody is locked out by others.</summary>
+/// <summary>
+/// Logs users in and out. Attempts are rate-limited per address, so an attacker cannot lock out other users.
+/// </summary>
 internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperations credentialOperations, UserOperations userOperations)
 {
     private readonly LoginRateLimiter _limits = new(api.Time);
@@ -35,7 +37,9 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
         await ApiRouteTable.WriteAsync(http, new LoginResponse(UserItemMapper.Of(credential), request.Browser ? null : text.ToString()), ApiJsonContext.Default.LoginResponse);
     }
 
-    /// <summary>Whoever finds an open session cannot take over the account: the old password is needed, too.</summary>
+    /// <summary>
+    /// Requires the old password, so that an unattended session is not enough to take over the account.
+    /// </summary>
     public async Task<User> ChangePasswordAsync(MutatingApiRequest request)
     {
         request.RefuseCondition("A password");

@@ -1,6 +1,6 @@
 namespace Gantry.Manager.Features.Users;
 
-/// <summary>The nonces of recent requests: whoever copies one cannot send it again.</summary>
+/// <summary>Remembers the nonces of recent requests to prevent replay attacks.</summary>
 /// <param name="window">How long a signature is valid.</param>
 internal sealed class RequestReplayGuard(TimeSpan window)
 {

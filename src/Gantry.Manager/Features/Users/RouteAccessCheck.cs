@@ -23,7 +23,7 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
 
     private static readonly string[] TokenNames = ["token", "access_token", "api_key", "apikey", "authorization", "bearer"];
 
-    /// <summary>What paths can name of a stack, with its ID, or the name that identifies it.</summary>
+    /// <summary>The stack objects that a path can name, each with its ID or identifying name.</summary>
     private static readonly (string Name, Func<Snapshot, string, Caller, (string Id, string? Stack)> Find)[] Items =
     [
         ("service", static (state, text, caller) => state.ServiceNamed(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
@@ -80,7 +80,7 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         var caller = http.Features.Get<WebhookCaller>()?.Caller ?? authenticate(http) ?? throw Unauthenticated(http, rule);
         caller = caller with { Address = AddressOf(http) };
 
-        // Who is refused must be known, too.
+        // Set before the check, so that a denied request can be attributed to its caller.
         http.Features.Set(caller);
         if (rule.Access == AccessLevel.Node || caller.Access == AccessLevel.Node)
             return JoinNode(http, rule, caller);
@@ -114,7 +114,7 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         if (caller.In(stack) is var access && access >= rule.Access)
             return caller with { Access = access, Stack = stack, Stacks = ReadOnlyDictionary<string, AccessLevel>.Empty };
 
-        // Nobody learns the names of what they may not see.
+        // Do not reveal the names of objects that the caller may not see.
         throw access >= AccessLevel.Read
             ? ApiProblemFactory.Forbidden($"{caller.Name} has permission to {Words(access)} in stack {stack}, but this request requires permission to {Words(rule.Access)}.")
             : NotSeen(http, caller);
@@ -145,7 +145,7 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         return stack ?? throw NotSeen(http, caller);
     }
 
-    // Browsers send cookies with requests that other pages make, but always say whose page it was.
+    // Browsers send cookies with cross-origin requests too, but always identify the origin.
     private static bool IsOwnPage(HttpRequest request) =>
         request.Headers.Origin.ToString() is { Length: > 0 } origin
             ? origin == $"{request.Scheme}://{request.Host}"
@@ -162,8 +162,8 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         throw ApiProblemFactory.Forbidden($"The certificate of a node only gives access to the worker API of that node, but node {node} requested {asked}. This was recorded as an event.");
     }
 
-    // A proxy in front may have believed the other length, and what follows would then be a request that it never saw. Kestrel keeps the
-    // Content-Length of a chunked request under another name.
+    // A proxy in front may have used the other length, and what follows would then be a request that it never saw.
+    // Kestrel keeps the Content-Length of a chunked request under another name.
     private static void RefuseTwoLengths(HttpContext http)
     {
         if (http.Request.Headers.TransferEncoding.Count == 0 || !http.Request.Headers.ContainsKey("X-Content-Length"))

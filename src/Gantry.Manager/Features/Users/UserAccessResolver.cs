@@ -4,7 +4,7 @@ using Gantry.Model.Users;
 
 namespace Gantry.Manager.Features.Users;
 
-/// <summary>What a user may do, from their roles and those of their groups. Pure.</summary>
+/// <summary>Resolves a user's permissions from their own roles and those of their groups. Pure.</summary>
 internal static class UserAccessResolver
 {
     /// <returns>Null if the user was removed or the credential has expired.</returns>

@@ -16,7 +16,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
     private static readonly RoleGrant Admin = new(Role.Admin);
 
-    /// <summary>Who used to be shown as the server's own callers in events.</summary>
+    /// <summary>Names that events have used for the server's built-in callers.</summary>
     private static readonly string[] Reserved = ["local", "admin", "gantry"];
 
     public ValueTask<ObjectChangeOutcome<User>> StoreAsync(
@@ -56,7 +56,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             return new ObjectChangeOutcome<User>.Rejected(problem);
         tx.Put(next);
 
-        // Whoever knew the old password may have logged in with it, and an open page offers what the old roles allowed.
+        // Sessions may have been opened with the old password, and an open page still offers the actions of the old
+        // roles.
         if ((hash is not null && known.PasswordHash is not null) || Differ(known.Roles, next.Roles) || Differ(known.Groups, next.Groups))
             EndSessions(tx, name);
         var isNew = state.FindUser(name) is null;

@@ -19,7 +19,7 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
     private const string Header = "X-Hub-Signature-256";
     private const string Algorithm = "sha256=";
 
-    /// <summary>Deliveries tell of commits and packages, which are many in a large project.</summary>
+    /// <summary>Payloads list commits and packages, so they can be big for a large project.</summary>
     private const int MostBytes = 1 << 20;
 
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)
@@ -52,5 +52,5 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
     }
 }
 
-/// <summary>Who has signed a webhook.</summary>
+/// <summary>The caller that signed a webhook.</summary>
 internal sealed record WebhookCaller(Caller Caller);

@@ -40,7 +40,9 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
     public Task WaitForRestoreAsync(string volume, NodeId node, CancellationToken ct) =>
         WaitAsync(state => HasCompleteCopy(state.Find(node), volume), ct);
 
-    /// <summary>Returns when all tasks on stale copies of a volume have been told to stop, or after a few seconds.</summary>
+    /// <summary>
+    /// Returns when all tasks on stale copies of a volume have been marked to stop, or after a few seconds.
+    /// </summary>
     public Task WaitForStopRequestsAsync(string name, CancellationToken ct) => WaitAsync(
         state => state.FindVolume(name) is not { } volume
             || !volume.StaleNodes.SelectMany(node => state.FindHolders(node, [volume])).Any(task => task is { IsLive: true, State: TaskState.Running }),

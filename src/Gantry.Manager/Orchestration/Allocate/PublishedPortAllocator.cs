@@ -91,7 +91,7 @@ internal abstract record PortAllocation
 
     internal sealed record AllocatedPort(int Published) : PortAllocation;
 
-    /// <param name="Reason">For people.</param>
+    /// <param name="Reason">User-facing text.</param>
     internal sealed record Exhausted(string Reason) : PortAllocation;
 }
 

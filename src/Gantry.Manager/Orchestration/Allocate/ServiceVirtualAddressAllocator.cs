@@ -46,7 +46,7 @@ internal static class ServiceVirtualAddressAllocator
         service.VirtualAddresses.TryGetValue(network, out var address) && range.Contains(IPAddress.Parse(address));
 
     /// <returns>Null if all are in use: the name then resolves to the replicas' addresses.</returns>
-    // By the name, so that a stack that was removed and deployed again has the same addresses where they are free.
+    // Derived from the name, so that a stack that is removed and redeployed gets the same addresses if they are free.
     private static string? Next(IPNetwork range, Service service, string network, HashSet<string> taken)
     {
         var room = (1u << (32 - range.PrefixLength)) - 2;

@@ -105,7 +105,7 @@ internal sealed class SubnetPool
         nodeIndex >= 0 && nodeIndex < MostNodes && Ipv4Range.TryParse(subnet, out var range) && RangeOf(nodeIndex) is var part && part.First <= range.First && range.Last <= part.Last;
 
     /// <summary>Whether a subnet that a file asks for may be used on a node.</summary>
-    /// <returns>Why not, for people; null when it may.</returns>
+    /// <returns>Why not, for display; null when it may.</returns>
     public string? Refuse(string subnet, IReadOnlyList<string> taken)
     {
         if (!Ipv4Range.TryParseExact(subnet, out var range))
@@ -120,7 +120,7 @@ internal sealed class SubnetPool
     }
 
     /// <summary>Whether a range can be used as the cluster's address pool.</summary>
-    /// <returns>Why not, for people; null when it can.</returns>
+    /// <returns>Why not, for display; null when it can.</returns>
     public static string? RefusePool(string pool, IEnumerable<Node> nodes)
     {
         if (!Ipv4Range.TryParseExact(pool, out var range))
@@ -164,7 +164,7 @@ internal abstract record SubnetAllocation
     /// <param name="Subnet">CIDR, as <c>Network.Subnets</c> stores it.</param>
     internal sealed record AllocatedSubnet(string Subnet) : SubnetAllocation;
 
-    /// <param name="Reason">For people: what is full and what to do.</param>
+    /// <param name="Reason">User-facing text: what is full and what to do.</param>
     internal sealed record Exhausted(string Reason) : SubnetAllocation;
 }
 

@@ -8,7 +8,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Orchestration.Endpoints;
 
-/// <summary>What the ingress of each node answers, for one snapshot. Pure.</summary>
+/// <summary>The ingress configuration of each node, for one snapshot. Pure.</summary>
 internal sealed class NodeIngressConfigs
 {
     /// <summary>A node with this label set to <c>false</c> runs no ingress.</summary>

@@ -8,8 +8,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Endpoints;
 
 /// <summary>
-/// The containers that get requests from outside for a service, for one snapshot: published ports and ingress lead to them. Pure.
-/// Lists that are unchanged since the previous snapshot are the same objects.
+/// The containers that get requests from outside for a service, for one snapshot: published ports and ingress route to
+/// them. Pure. Lists that are unchanged since the previous snapshot are the same objects.
 /// </summary>
 internal sealed class ServiceEndpoints
 {
@@ -37,7 +37,7 @@ internal sealed class ServiceEndpoints
         if (before is not null && ReferenceEquals(before.Tasks, tasks) && before.Serving == serving && ReferenceEquals(before.Nodes, _nodes.Names))
             return before;
 
-        // A silent node still sends its own clients to its tasks.
+        // A node that misses heartbeats still routes its local clients to its own tasks.
         var selected = ServingTaskSelector.Select(_state, service.Id, serving);
         var sharedIds = selected.Select(t => t.Id).ToHashSet();
         List<ServiceEndpoint> all =
@@ -72,6 +72,7 @@ internal sealed class ServiceEndpoints
     private sealed record CachedEndpoints(object? Tasks, int? Serving, object Nodes, IReadOnlyList<ServiceEndpoint> All);
 }
 
+/// <summary>The address of one container that serves a service.</summary>
 /// <param name="IsShared">Other nodes can reach it.</param>
 internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShared)
 {

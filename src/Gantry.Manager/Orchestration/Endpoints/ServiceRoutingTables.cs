@@ -2,7 +2,10 @@ using Gantry.Manager.State;
 
 namespace Gantry.Manager.Orchestration.Endpoints;
 
-/// <summary>Where names, published ports, ingress and nodes lead, for one snapshot. Pure. Whatever is unchanged since the previous one is the same object.</summary>
+/// <summary>
+/// The routing tables for DNS names, published ports, ingress and nodes, for one snapshot. Pure. Whatever is unchanged
+/// since the previous one is the same object.
+/// </summary>
 internal sealed class ServiceRoutingTables
 {
     private readonly ServiceEndpoints _endpoints;

@@ -6,8 +6,8 @@ using Gantry.Model.Networks;
 namespace Gantry.Manager.Orchestration.Endpoints;
 
 /// <summary>
-/// Which addresses lead to which node, on networks that have one subnet on all nodes: a node's blocks, and what its containers
-/// have outside of them, such as addresses that the file fixes. For one snapshot, pure.
+/// Which addresses are routed to which node, on networks that have one subnet on all nodes: a node's blocks, and what
+/// its containers have outside of them, such as addresses that the file fixes. For one snapshot, pure.
 /// </summary>
 internal sealed class SharedSubnetAddressMap
 {
@@ -59,7 +59,8 @@ internal sealed class SharedSubnetAddressMap
         var blocks = given.SelectMany(of => of.Value.Select(b => (Node: of.Key, Range: IPNetwork.Parse(b)))).ToList();
         var outside = held.Where(h => !blocks.Exists(b => b.Node == h.Node && b.Range.Contains(h.Address))).ToLookup(h => h.Address, h => h.Node);
 
-        // An address that several nodes have, as each replica of a global service with a fixed one, leads to nobody else's.
+        // An address that exists on several nodes, such as the fixed address of a global service, is not routed between
+        // nodes.
         var unique = outside.Where(a => a.Count() == 1 && !blocks.Exists(b => b.Range.Contains(a.Key) && held.Contains((b.Node, a.Key))));
         return blocks.SelectMany(b => b.Range.Without(outside.Select(a => a.Key)).Select(rest => (b.Node, rest)))
             .Concat(unique.Select(a => (a.Single(), NetworkSubnetCalculator.RangeAt(a.Key, hostBits: 0))));

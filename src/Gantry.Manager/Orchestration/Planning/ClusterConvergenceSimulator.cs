@@ -4,7 +4,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Planning;
 
-/// <summary>The state that the cluster converges to after a change, if every worker does what it is told. Pure.</summary>
+/// <summary>
+/// The state that the cluster converges to after a change, if every worker completes its assignments. Pure.
+/// </summary>
 internal static class ClusterConvergenceSimulator
 {
     /// <summary>Stops plans that never settle.</summary>

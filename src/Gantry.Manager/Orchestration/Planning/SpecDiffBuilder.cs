@@ -9,7 +9,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Orchestration.Planning;
 
 /// <summary>
-/// Lists the differences between two specs of a service, network or volume, field by field, for people. Pure. Values
+/// Lists the differences between two specs of a service, network or volume, field by field, for display. Pure. Values
 /// that may be secrets are not shown.
 /// </summary>
 internal static class SpecDiffBuilder

@@ -6,7 +6,7 @@ namespace Gantry.Manager.Orchestration.Planning;
 
 /// <summary>
 /// Determines the effects of a change by applying it to a copy that is never committed, with the same functions that
-/// carry it out and simulated workers that do at once what they are told.
+/// carry it out and simulated workers that complete every assignment immediately.
 /// </summary>
 internal static class StackChangePlanner
 {

@@ -171,7 +171,9 @@ internal static class StackStateDiffBuilder
         };
     }
 
-    /// <summary>Copies attract no task of a global service: it uses those on the nodes where it runs.</summary>
+    /// <summary>
+    /// Volume copies do not affect the placement of a global service: it uses the copies on the nodes where it runs.
+    /// </summary>
     /// <returns>Null unless only global services mount the volume.</returns>
     private static IReadOnlyList<NodeId>? FindGlobalNodes(Snapshot state, string volume) =>
         state.FindUses(volume) is [_, ..] uses && uses.TrueForAll(use => use.IsGlobal)

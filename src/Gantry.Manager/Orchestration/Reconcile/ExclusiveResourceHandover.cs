@@ -16,7 +16,7 @@ internal static class ExclusiveResourceHandover
         service.Container is var container
         && (container.HostPorts.Count > 0 || container.Networks.Any(n => n.Ipv4Address is not null || n.Ipv6Address is not null || SubnetOf(state, n) is not null));
 
-    /// <returns>What the service waits for, for people; null when nobody else holds what it needs.</returns>
+    /// <returns>What the service waits for, for display; null when nobody else holds what it needs.</returns>
     public static string? Waiting(Snapshot state, Service service)
     {
         if (service.IsRemoved || !IsNeededBy(state, service))
@@ -51,7 +51,7 @@ internal static class ExclusiveResourceHandover
             : Shared(state, held, other.Container) is not null && Shared(state, service.Container, other.Container) is null));
 
     /// <summary>What a change takes from the running tasks of a service and gives to another service or network.</summary>
-    /// <returns>For people, for example <c>port 8080/tcp moves from a to b</c>.</returns>
+    /// <returns>User-facing text, for example <c>port 8080/tcp moves from a to b</c>.</returns>
     public static IEnumerable<string> Handovers(Snapshot before, Service old, Snapshot after)
     {
         var running = before.TasksOf(old.Id).Where(t => t is { HoldsResources: true, IsLost: false }).ToList();
@@ -84,7 +84,7 @@ internal static class ExclusiveResourceHandover
 
     private static ContainerSpec? SpecOf(Snapshot state, ServiceTask task) => state.FindRevision(task.ServiceId, task.Revision)?.Container;
 
-    /// <returns>What both cannot have at the same time, for people.</returns>
+    /// <returns>What both cannot have at the same time, for display.</returns>
     private static string? Shared(Snapshot state, ContainerSpec? held, ContainerSpec wanted)
     {
         if (held is null)

@@ -28,7 +28,9 @@ internal sealed record ReconcileContext(
     /// <summary>Returns the running tasks of a replicated service that its placement rules no longer allow on their node.</summary>
     public Func<Service, IReadOnlySet<TaskId>> MisplacedOf { get; init; } = _ => ReadOnlySet<TaskId>.Empty;
 
-    /// <summary>Returns what a global service without any node waits for, for people; null for any other service.</summary>
+    /// <summary>
+    /// Returns what a global service without any node waits for, for display; null for any other service.
+    /// </summary>
     public Func<Service, string?> MissingNodeOf { get; init; } = _ => null;
 
     /// <summary>

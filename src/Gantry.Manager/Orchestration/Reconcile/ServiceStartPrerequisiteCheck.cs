@@ -11,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// </summary>
 internal static class ServiceStartPrerequisiteCheck
 {
-    /// <returns>What it is waiting for, for people; null when it may start.</returns>
+    /// <returns>What it is waiting for, for display; null when it may start.</returns>
     public static string? Waiting(Snapshot state, Service service)
     {
         if (service.PortProblem is { } problem)

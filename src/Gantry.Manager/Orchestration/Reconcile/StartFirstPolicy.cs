@@ -29,7 +29,10 @@ internal static class StartFirstPolicy
             ? order == UpdateOrder.StartFirst
             : service.Spec is { Mode: ServiceMode.Replicated, Restart.Condition: RestartCondition.Any } && StopsFirstBecause(service) is null);
 
-    /// <returns>Why each slot is out of service while it is updated although the file does not ask for that, for people; otherwise null.</returns>
+    /// <returns>
+    /// Why each slot is out of service while it is updated although the file does not ask for that, for display;
+    /// otherwise null.
+    /// </returns>
     public static string? StopsFirstBecause(Service service)
     {
         if (service.UpdatePolicy.Order is { } order)

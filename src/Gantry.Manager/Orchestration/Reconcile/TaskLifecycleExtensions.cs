@@ -56,7 +56,7 @@ internal static class TaskLifecycleExtensions
                 context.Put(task, desired);
         }
 
-        /// <summary>Which task failed, where and why, for people. With a single node, the place goes without saying.</summary>
+        /// <summary>Describes which task failed, where and why. The node is omitted in a single-node cluster.</summary>
         public string FailureOf(ServiceTask task)
         {
             var state = context.Tx.State;

@@ -12,7 +12,7 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
     private const string Gpu = "gpu";
     private const string GpuDriver = "nvidia";
 
-    /// <summary>For people.</summary>
+    /// <summary>User-facing text.</summary>
     public string Name => IsGpu ? Gpu : $"generic resource {Kind}";
 
     /// <summary>

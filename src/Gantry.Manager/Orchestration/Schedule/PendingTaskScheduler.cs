@@ -85,8 +85,8 @@ internal sealed class PendingTaskScheduler
 
     /// <summary>What a global service without any node waits for.</summary>
     /// <returns>
-    /// For people. Null when it is not global or has a node, or when its own rules exclude every node: then it has
-    /// nothing to run.
+    /// User-facing text. Null when it is not global or has a node, or when its own rules exclude every node: then it
+    /// has nothing to run.
     /// </returns>
     public static string? CaRotationPendingNode(Snapshot state, Service service)
     {

@@ -24,6 +24,7 @@ internal abstract record PlacementDecision
         SuggestedPlacementFix? SuggestedChange) : PlacementDecision(Slot);
 }
 
+/// <summary>The scheduler's decisions for one placement request.</summary>
 /// <param name="Decisions">One per slot, in the request's order.</param>
 /// <param name="RoundRobinCursor">Where the service's next request continues; unchanged unless the strategy is round robin.</param>
 internal sealed record PlacementResult(IReadOnlyList<PlacementDecision> Decisions, string? RoundRobinCursor);

@@ -7,7 +7,9 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// <summary>Which tasks of a service write to the same volume or folder. Pure.</summary>
 internal static class StorageSharing
 {
-    /// <returns>Why the old and the new task of a slot must never run at the same time, for people; null if they may.</returns>
+    /// <returns>
+    /// Why the old and the new task of a slot must never run at the same time, for display; null if they may.
+    /// </returns>
     public static string? FindExclusiveReason(Service service)
     {
         if (service.FileSpec.Container.Mounts.Count == 0 && service.ImageVolumePaths.Count == 0)

@@ -39,7 +39,10 @@ internal static class VolumeQueries
                select new NodeVolumeCopy(node, marker),
         ];
 
-        /// <summary>Whether its data is tied to a node. The file cannot say that of an external volume, so the nodes do.</summary>
+        /// <summary>
+        /// Whether its data is tied to a node. For an external volume, the nodes report this because the file cannot
+        /// specify it.
+        /// </summary>
         public bool IsLocal(Volume volume) =>
             volume.Spec.IsLocal && (volume.Homes.Count > 0 || !state.Nodes.Any(n => n.FindMarker(volume.Name)?.State == VolumeCopyState.Shared));
 

@@ -32,6 +32,7 @@ internal abstract class ObjectTypeDescriptor(StoredObjectKind kind, string name)
     public abstract object Read(ReadOnlySpan<byte> utf8);
 }
 
+/// <summary>Describes how the store keys, indexes and serializes one type of object.</summary>
 /// <param name="key">Returns the key of an object.</param>
 /// <param name="table">Returns the table of these objects.</param>
 /// <param name="replace">Replaces the table with a changed one, and updates its indexes.</param>
@@ -61,6 +62,7 @@ internal sealed class ObjectTypeDescriptor<T>(
     public override object Read(ReadOnlySpan<byte> utf8) => JsonWithoutDefaults.Read<T>(utf8);
 }
 
+/// <summary>A change to one row of a table.</summary>
 /// <param name="Table">Including the change.</param>
 /// <param name="Old">Null when there was none.</param>
 /// <param name="New">Null when removed.</param>

@@ -29,7 +29,8 @@ internal static class NetworkCreateRequestMapper
         {
             Driver = EngineDriverOf(spec),
 
-            // The engine would keep its containers from those on other nodes, too. Our own rules close it instead.
+            // The engine's isolation would also block containers on other nodes, so our own rules isolate the network
+            // instead.
             Internal = spec is { Internal: true, SpansNodes: false } ? true : null,
             Attachable = spec.Attachable ? true : null,
             Options = OptionsOf(spec, trusted),

@@ -36,7 +36,9 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
 
     public IReadOnlyList<TaskAddress> Addresses { get; init; } = [];
 
-    /// <summary>It shares the network of the machine or of another container, whose traffic is not its own.</summary>
+    /// <summary>
+    /// Whether the container shares the network of the machine or of another container, whose traffic is not its own.
+    /// </summary>
     public bool SharesNetwork { get; init; }
 
     public static ObservedTaskContainer From(ContainerDetails details)

@@ -212,6 +212,6 @@ internal sealed record CgroupMounts(IReadOnlyDictionary<string, string> Controll
 internal readonly record struct ContainerResourceUsage(
     long? CpuNanos, long? MemoryBytes, long? MemoryLimitBytes, long? Pids, long? OomKills);
 
-/// <summary>What a container has used since its start.</summary>
+/// <summary>A container's cumulative resource usage since it started.</summary>
 /// <param name="MemoryBytes">Working set, of now.</param>
 internal readonly record struct ContainerUsageCounters(long CpuNanos, long MemoryBytes, IoCounters Io);

@@ -1,11 +1,13 @@
 namespace Gantry.Worker.Docker.Usage;
 
-/// <summary>Reads what passed through a machine's network interfaces and disks.</summary>
+/// <summary>Reads the I/O counters of a machine's network interfaces and disks.</summary>
 /// <param name="procFolder"><c>/proc</c>, or a test folder.</param>
 /// <param name="sysFolder"><c>/sys</c>, or a test folder.</param>
 internal sealed class HostIoReader(string procFolder, string sysFolder)
 {
-    /// <returns>By device. Bridges, bonds and volumes are left out: what passes them passes a physical device, too.</returns>
+    /// <returns>
+    /// By device. Bridges, bonds and volumes are left out: their traffic passes through a physical device, too.
+    /// </returns>
     public IReadOnlyDictionary<string, IoCounters> Read()
     {
         var found = Interfaces(name => IsDevice("class/net", name));

@@ -43,7 +43,7 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
-    // A device that has come since may have counted for long.
+    // A device that appeared since the last sample may already have large counters.
     private IoRates IoBetween(HostReading earlier, HostReading now) => now.Io
         .Aggregate(default(IoCounters), (sum, device) => earlier.Io.TryGetValue(device.Key, out var before) ? sum + device.Value.Since(before) : sum)
         .Over(time.GetElapsedTime(earlier.At, now.At));

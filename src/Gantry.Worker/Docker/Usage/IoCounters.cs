@@ -9,7 +9,9 @@ internal readonly record struct IoCounters(long Received, long Sent, long Read, 
     public static IoCounters operator +(IoCounters a, IoCounters b) =>
         new(a.Received + b.Received, a.Sent + b.Sent, a.Read + b.Read, a.Written + b.Written);
 
-    /// <summary>What passed since then. A counter that is lower than before began anew, and counts as nothing.</summary>
+    /// <summary>
+    /// Returns the difference from an earlier reading. A counter that decreased was reset, and counts as zero.
+    /// </summary>
     public IoCounters Since(IoCounters earlier) => new(
         Math.Max(0, Received - earlier.Received), Math.Max(0, Sent - earlier.Sent), Math.Max(0, Read - earlier.Read), Math.Max(0, Written - earlier.Written));
 

@@ -56,6 +56,7 @@ internal sealed record MountPoint
     public string? Propagation { get; init; }
 }
 
+/// <summary>The network settings of a container.</summary>
 internal sealed record NetworkSettings
 {
     /// <summary>By network name.</summary>

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Worker.Docker.Wire;
 
+/// <summary>The runtime state of a container.</summary>
 internal sealed record ContainerState
 {
     /// <summary><c>created running paused restarting removing exited dead</c>.</summary>
@@ -37,6 +38,7 @@ internal sealed record ContainerState
     public ContainerHealth? Health { get; init; }
 }
 
+/// <summary>The health check status of a container.</summary>
 internal sealed record ContainerHealth
 {
     /// <summary><c>none starting healthy unhealthy</c>.</summary>
@@ -49,4 +51,5 @@ internal sealed record ContainerHealth
     public IReadOnlyList<HealthcheckResult> Log { get; init => field = value ?? []; } = [];
 }
 
+/// <summary>The result of one health check run.</summary>
 internal sealed record HealthcheckResult(DateTimeOffset Start, DateTimeOffset End, int ExitCode, string? Output);

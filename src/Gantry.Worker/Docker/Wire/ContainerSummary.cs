@@ -27,7 +27,7 @@ internal sealed record ContainerSummary
     /// <summary><c>created running paused restarting removing exited dead</c>.</summary>
     public required string State { get; init; }
 
-    /// <summary>For people: <c>Up 2 minutes (healthy)</c>.</summary>
+    /// <summary>User-facing text: <c>Up 2 minutes (healthy)</c>.</summary>
     public string? Status { get; init; }
 
     [AllowNull]

@@ -13,6 +13,7 @@ internal sealed record CreateContainerRequest : ContainerConfig
 /// <summary>Networks to join at creation, by name. Before API 1.44 one at most: connect the others before start.</summary>
 internal sealed record NetworkingConfig(IReadOnlyDictionary<string, EndpointSettings> EndpointsConfig);
 
+/// <summary>The engine's response after it creates a container.</summary>
 internal sealed record CreateContainerResponse
 {
     public required string Id { get; init; }

@@ -24,8 +24,10 @@ internal sealed record CreateExecRequest(IReadOnlyList<string> Cmd)
     public string? DetachKeys { get; init; }
 }
 
+/// <summary>A request to start an exec instance.</summary>
 internal sealed record StartExecRequest(bool Detach, bool Tty);
 
+/// <summary>The result of inspecting an exec instance.</summary>
 internal sealed record ExecDetails
 {
     [JsonPropertyName("ID")]

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Worker.Docker.Wire;
 
+/// <summary>A request to create a network.</summary>
 internal sealed record CreateNetworkRequest(string Name)
 {
     // Engines before API 1.44 create a second network with the same name unless this is set; later ones ignore it.

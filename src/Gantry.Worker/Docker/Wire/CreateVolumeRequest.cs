@@ -1,5 +1,6 @@
 namespace Gantry.Worker.Docker.Wire;
 
+/// <summary>A request to create a volume.</summary>
 internal sealed record CreateVolumeRequest(string Name)
 {
     public string? Driver { get; init; }

@@ -57,6 +57,8 @@ internal sealed record EndpointAddresses
     public IReadOnlyList<string>? LinkLocal { get; init; }
 }
 
+/// <summary>A request to connect a container to a network.</summary>
 internal sealed record ConnectNetworkRequest(string Container, EndpointSettings EndpointConfig);
 
+/// <summary>A request to disconnect a container from a network.</summary>
 internal sealed record DisconnectNetworkRequest(string Container, bool Force);

@@ -80,8 +80,10 @@ internal sealed record EnginePlugins(
 /// <summary>A generic resource: either a named one or a count of a kind.</summary>
 internal sealed record EngineGenericResource(NamedGenericResource? NamedResourceSpec = null, DiscreteGenericResource? DiscreteResourceSpec = null);
 
+/// <summary>A generic resource that the engine advertises as a count.</summary>
 internal sealed record DiscreteGenericResource(string Kind, long Value);
 
+/// <summary>A generic resource that the engine advertises by name.</summary>
 internal sealed record NamedGenericResource(string Kind, string Value);
 
 /// <summary>An error from the engine: its member is lower case in a response, upper case inside a wait.</summary>

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Worker.Docker.Wire;
 
+/// <summary>The versions of the engine and its API.</summary>
 internal sealed record EngineVersion
 {
     /// <summary>The engine's version, such as <c>20.10.24</c>.</summary>

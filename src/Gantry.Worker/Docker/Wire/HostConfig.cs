@@ -145,15 +145,20 @@ internal sealed record HostConfig
     public IReadOnlyList<ThrottleDevice>? BlkioDeviceWriteOperations { get; init; }
 }
 
+/// <summary>A host device that is mapped into a container.</summary>
 internal sealed record DeviceMapping(string PathOnHost, string PathInContainer, string CgroupPermissions);
 
+/// <summary>The log driver of a container and its options.</summary>
 internal sealed record LogConfig(string Type, IReadOnlyDictionary<string, string>? Config = null);
 
+/// <summary>The host address and port that a container port is bound to.</summary>
 /// <param name="HostIp">Empty means every address.</param>
 /// <param name="HostPort">One port, or empty for any free one.</param>
 internal sealed record PortBinding(string? HostIp, string? HostPort);
 
+/// <summary>A block I/O rate limit for one device.</summary>
 /// <param name="Rate">Bytes or operations per second.</param>
 internal sealed record ThrottleDevice(string Path, long Rate);
 
+/// <summary>The relative block I/O weight for one device.</summary>
 internal sealed record WeightDevice(string Path, int Weight);

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Worker.Docker.Wire;
 
+/// <summary>The result of inspecting an image.</summary>
 internal sealed record ImageDetails
 {
     /// <summary><c>sha256:…</c>.</summary>
@@ -33,6 +34,7 @@ internal sealed record ImageDetails
     public ImageLayers? RootFS { get; init; }
 }
 
+/// <summary>The layers of an image's root file system.</summary>
 /// <param name="Layers">Digests of the uncompressed layers, base first. Null for an image without files.</param>
 internal sealed record ImageLayers(IReadOnlyList<string>? Layers);
 
@@ -47,5 +49,6 @@ internal sealed record DistributionInspectResponse
     public required ImageManifestDescriptor Descriptor { get; init; }
 }
 
+/// <summary>Identifies an image manifest by its digest.</summary>
 /// <param name="Digest"><c>sha256:…</c> of the manifest, or of the manifest list for a multi-platform image.</param>
 internal sealed record ImageManifestDescriptor([property: JsonPropertyName("digest")] string Digest);

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Gantry.Worker.Docker.Wire;
 
+/// <summary>An entry in the engine's image list.</summary>
 internal sealed record ImageSummary
 {
     /// <summary><c>sha256:…</c>.</summary>

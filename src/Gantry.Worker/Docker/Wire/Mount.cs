@@ -25,6 +25,7 @@ internal sealed record Mount
     public ImageMountOptions? ImageOptions { get; init; }
 }
 
+/// <summary>The options of a bind mount.</summary>
 internal sealed record BindMountOptions
 {
     public string? Propagation { get; init; }
@@ -41,8 +42,10 @@ internal sealed record BindMountOptions
     public bool? ReadOnlyForceRecursive { get; init; }
 }
 
+/// <summary>The options of an image mount.</summary>
 internal sealed record ImageMountOptions(string? Subpath);
 
+/// <summary>The options of a tmpfs mount.</summary>
 internal sealed record TmpfsMountOptions
 {
     public long? SizeBytes { get; init; }
@@ -54,6 +57,7 @@ internal sealed record TmpfsMountOptions
     public IReadOnlyList<IReadOnlyList<string>>? Options { get; init; }
 }
 
+/// <summary>The options of a volume mount.</summary>
 internal sealed record VolumeMountOptions
 {
     public bool? NoCopy { get; init; }
@@ -66,4 +70,5 @@ internal sealed record VolumeMountOptions
     public string? Subpath { get; init; }
 }
 
+/// <summary>A volume driver and its options.</summary>
 internal sealed record VolumeDriver(string? Name, IReadOnlyDictionary<string, string>? Options);

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Worker.Docker.Wire;
 
+/// <summary>The result of inspecting a network.</summary>
 internal sealed record NetworkDetails
 {
     public required string Id { get; init; }
@@ -58,6 +59,7 @@ internal sealed record NetworkIpamConfig
     public IReadOnlyDictionary<string, string>? Options { get; init; }
 }
 
+/// <summary>One address pool of a network.</summary>
 /// <param name="Subnet">Such as <c>10.128.0.0/25</c>.</param>
 /// <param name="IpRange">The part of the subnet from which the engine may assign addresses by itself.</param>
 internal sealed record IpamAddressPool(

@@ -24,6 +24,7 @@ internal sealed record PullProgress
     public string? Error { get; init; }
 }
 
+/// <summary>The byte counts in a progress message from the engine.</summary>
 /// <param name="Total">Null when the registry did not send it.</param>
 internal sealed record ProgressBytes(
     [property: JsonPropertyName("current")] long? Current,

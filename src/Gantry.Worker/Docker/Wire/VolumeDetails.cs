@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Gantry.Worker.Docker.Wire;
 
+/// <summary>The result of inspecting a volume.</summary>
 internal sealed record VolumeDetails
 {
     public required string Name { get; init; }
@@ -29,13 +30,16 @@ internal sealed record VolumeDetails
     } = new Dictionary<string, string>();
 }
 
+/// <summary>The engine's list of volumes.</summary>
 internal sealed record VolumeList(IReadOnlyList<VolumeDetails>? Volumes);
 
 /// <summary>The part about volumes of the engine's disk usage.</summary>
 internal sealed record EngineDiskUsage(IReadOnlyList<MeasuredVolume>? Volumes);
 
+/// <summary>A volume in the engine's disk usage report.</summary>
 internal sealed record MeasuredVolume(string Name, VolumeUsageData? UsageData);
 
+/// <summary>The size and reference count of a volume.</summary>
 /// <param name="Size">Bytes; -1 if unknown.</param>
 /// <param name="RefCount">Containers that mount it, including stopped ones.</param>
 internal sealed record VolumeUsageData(long Size, int RefCount);

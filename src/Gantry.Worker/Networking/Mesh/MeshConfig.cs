@@ -18,8 +18,10 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
     /// <summary>The node's own address in the mesh.</summary>
     public IPAddress Address => NodeSubnetCalculator.OwnAddress(Own);
 
-    /// <param name="foreign">Ranges of this machine that are not Gantry's: addresses in them lead to no other node.</param>
-    /// <returns>Null when there is nobody to reach, or this node has no part in it.</returns>
+    /// <param name="foreign">
+    /// Ranges of this machine that are not Gantry's: addresses in them are never routed to another node.
+    /// </param>
+    /// <returns>Null if there are no peers, or this node is not part of the mesh.</returns>
     public static MeshConfig? Of(AssignedMesh mesh, NodeId self, IReadOnlyList<string> foreign)
     {
         var others = mesh.Nodes.Where(n => n.Id != self && (!mesh.IsEncrypted || n.PublicKey is not null))
@@ -53,7 +55,7 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
 
     private static string EndpointOf(MeshNode node) => NetworkSubnetCalculator.JoinHostPort(node.Address, node.Port);
 
-    /// <returns>Public keys of the nodes that both plans know, and that say that they are elsewhere now.</returns>
+    /// <returns>The public keys of nodes that are in both plans and now advertise a different endpoint.</returns>
     public IReadOnlyList<string> MovedSince(MeshConfig before) =>
         [.. from now in Others join then in before.Others on now.Id equals then.Id where EndpointOf(now) != EndpointOf(then) select now.PublicKey ?? ""];
 

@@ -8,14 +8,14 @@ using Gantry.Worker.Dns;
 namespace Gantry.Worker.Networking.Mesh;
 
 /// <summary>
-/// Which containers may open connections to those of this node, and how theirs leave it. Each node guards its own containers,
-/// by the address of the caller: WireGuard accepts from a node only what comes from that node's range. Pure.
+/// The firewall rules for connections between containers on this node and other nodes. Each node filters inbound
+/// connections by source address: WireGuard accepts packets from a node only if they come from that node's range. Pure.
 /// </summary>
 /// <param name="Interface">Name of the mesh interface.</param>
 /// <param name="Allowed">Subnets that may open connections to a subnet of this node: those of the same network.</param>
 /// <param name="Sources">
-/// A container on several networks sends everything to other nodes over its default one. It must call each network from its
-/// address there, or it would be taken for a stranger.
+/// A container on several networks sends everything to other nodes over its default one. It must use its address on the
+/// destination network as the source, or it is treated as an outsider.
 /// </param>
 internal sealed record MeshFirewallRules(
     MeshConfig Plan, string Interface, IReadOnlyList<(IPNetwork From, IPNetwork To)> Allowed, IReadOnlyList<(IPAddress From, IPNetwork To, IPAddress As)> Sources)
@@ -110,7 +110,7 @@ internal sealed record MeshFirewallRules(
         Line(script, "    ip saddr @own_containers ip daddr @other_nodes ip saddr . ip daddr @has_source drop");
         Line(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr");
 
-        // Processes of the node itself: whoever else calls other nodes was dropped before.
+        // Matches the node's own processes: any other traffic to other nodes was dropped earlier.
         Line(script, $"    ip daddr @other_nodes snat to {Plan.Address}");
     }
 

@@ -20,12 +20,15 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     /// <summary>A folder for each interface. Unlike those in /sys, it always shows the process's own network namespace.</summary>
     private const string Interfaces = "/proc/sys/net/ipv4/conf";
 
-    /// <summary>What WireGuard adds to a packet, over IPv6.</summary>
+    /// <summary>The bytes that WireGuard adds to a packet over IPv6.</summary>
     private const int Overhead = 80;
 
     private const int DefaultMtu = 1500;
 
-    /// <summary>Anybody on the way can report a smaller one. Where it is true, the kernel sends WireGuard's packets in fragments.</summary>
+    /// <summary>
+    /// Any host on the path can report a smaller MTU. If the path really is smaller, the kernel fragments WireGuard's
+    /// packets.
+    /// </summary>
     private const int LeastMtu = 1280;
 
     /// <summary>Holds the node's own address where no interface of ours does.</summary>
@@ -35,7 +38,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     private bool _mayHaveLoopbackAddress = true;
     private MeshConfig? _encrypted;
 
-    // Of the other nodes, as their names resolved at the last change: a resolver that is away must not take the mesh down.
+    // The addresses of the other nodes, as resolved at the last change: a resolver outage must not take the mesh down.
     private IPAddress[] _addresses = [];
     private int? _mtu;
 
@@ -178,7 +181,10 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         _mtu = mtu;
     }
 
-    /// <summary>What the kernel knows: the MTU of the interface, of the route, or what a router on the way has reported. Sends nothing.</summary>
+    /// <summary>
+    /// Returns the kernel's path MTU: the MTU of the interface, of the route, or what a router on the way has reported.
+    /// Sends nothing.
+    /// </summary>
     /// <returns>Null while there is no route.</returns>
     private static int? PathMtuTo(IPAddress address)
     {
@@ -228,7 +234,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     /// <summary>Runs the command <c>ip</c>.</summary>
     /// <returns>Its output.</returns>
-    /// <exception cref="NetworkingException">It is missing, or failed.</exception>
+    /// <exception cref="NetworkingException">The tool is missing or failed.</exception>
     public static async Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken ct, string input = "")
     {
         var run = await SystemCommandResult.TryRunAsync(Ip, arguments, input, ct) ?? throw new NetworkingException("Command 'ip' not found, so other nodes cannot be reached. Install the iproute2 package.");

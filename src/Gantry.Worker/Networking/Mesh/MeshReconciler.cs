@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Networking.Mesh;
 
 /// <summary>
-/// Keeps this node connected with the others as the manager assigned it. What others change is repaired. A single node needs
-/// no mesh, and gets no interface.
+/// Keeps this node connected with the others as the manager assigned it. Changes by other processes are repaired. A
+/// single node needs no mesh, and gets no interface.
 /// </summary>
 /// <param name="networks">The networks of this node.</param>
 /// <param name="made">Returns a task that completes when this node gets another network.</param>
@@ -34,14 +34,15 @@ internal sealed partial class MeshReconciler(
     /// <summary>Why other nodes cannot be reached; null if they can, or there are none.</summary>
     public string? Problem => _problem;
 
-    /// <summary>When the mesh was last repaired after somebody else had changed it; null: never.</summary>
+    /// <summary>When the mesh was last repaired after another process had changed it; null: never.</summary>
     public DateTimeOffset? RepairedAt { get; private set; }
 
     /// <summary>Starts with the nodes that the previous process knew.</summary>
     public void Recall(AssignedMesh? mesh) => _assigned = mesh;
 
     /// <summary>
-    /// Returns when the kernel has the connections, or cannot have them soon: packet rules that follow then lead to all nodes at once.
+    /// Returns when the kernel has the connections, or cannot have them soon: packet rules that follow then reach all
+    /// nodes at once.
     /// </summary>
     /// <param name="mesh">Null: unchanged.</param>
     public async Task FollowAsync(AssignedMesh? mesh, CancellationToken ct)

@@ -6,7 +6,7 @@ namespace Gantry.Worker.Networking.Mesh;
 
 /// <summary>This node's WireGuard key: made at the first start, kept in its data folder, and never sent anywhere.</summary>
 /// <param name="Private">Base64.</param>
-/// <param name="Identity">What others get to know.</param>
+/// <param name="Identity">The public part, which is shared with peers.</param>
 internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
 {
     public const string Tool = "wg";

@@ -23,7 +23,7 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
     }
 
     /// <summary>Gets the id of the cluster whose CA a token names. Sends no secret.</summary>
-    /// <returns>Null if the manager does not say.</returns>
+    /// <returns>Null if the manager does not report it.</returns>
     /// <exception cref="WorkerConnectionException">The manager cannot be reached or does not match the token.</exception>
     public async Task<string?> ClusterAsync(Uri manager, EncodedJoinToken token, CancellationToken ct)
     {
@@ -37,7 +37,7 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
     {
         var anybody = new SslClientAuthenticationOptions
         {
-#pragma warning disable CA5359 // What is fetched is compared with the token's fingerprint, and nothing is sent.
+#pragma warning disable CA5359 // The response is compared with the token's fingerprint, and nothing is sent.
             RemoteCertificateValidationCallback = static (_, _, _, _) => true,
 #pragma warning restore CA5359
         };

@@ -12,7 +12,7 @@ internal sealed class HttpDuplexStream(Stream answer, Stream request, PushStream
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    // Flush at once, because whoever follows a log wants each line as it is written.
+    // Flush immediately, so that clients following a log get each line as it is written.
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         await request.WriteAsync(buffer, cancellationToken);
@@ -33,7 +33,7 @@ internal sealed class HttpDuplexStream(Stream answer, Stream request, PushStream
         }
         catch (Exception gone) when (gone is IOException or HttpRequestException or OperationCanceledException)
         {
-            // The other side disconnected first or hangs, so nobody misses the rest.
+            // The other side disconnected first or hangs, so the rest can be dropped.
         }
 
         await base.DisposeAsync();

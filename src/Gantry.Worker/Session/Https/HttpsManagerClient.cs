@@ -102,7 +102,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     }
 
     /// <summary>
-    /// Completes when the manager says that its CAs differ from those that this node knows, or that this node's
+    /// Completes when the manager reports that its CAs differ from those that this node knows, or that this node's
     /// certificate is from an old CA.
     /// </summary>
     public Task WhenBehind() => Volatile.Read(ref _behind).Task;

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Session.Https;
 
 /// <summary>
-/// Renews the node's certificate after two thirds of its lifetime, and at once when the manager says that the cluster's
-/// CA was replaced. Needs no restart and does not end the session.
+/// Renews the node's certificate after two thirds of its lifetime, and at once when the manager reports that the
+/// cluster's CA was replaced. Needs no restart and does not end the session.
 /// </summary>
 internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient link, TimeProvider time, ILogger<NodeCertificateRenewalLoop> log) : BackgroundService
 {

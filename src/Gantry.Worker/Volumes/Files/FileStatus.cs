@@ -52,5 +52,6 @@ internal readonly struct FileStatus
     public int Mode => TypeAndMode & ~TypeMask;
 }
 
+/// <summary>A file timestamp with nanosecond precision.</summary>
 /// <param name="Seconds">Since 1970.</param>
 internal readonly record struct FileTime(long Seconds, uint Nanoseconds);

@@ -69,5 +69,6 @@ internal sealed class FolderScanner
     };
 }
 
+/// <summary>An entry found while scanning a folder.</summary>
 /// <param name="Content">Open for reading during the visit; null unless it is a regular file.</param>
 internal sealed record ScannedFile(FileEntry Entry, FileStatus Status, SafeFileHandle? Content);

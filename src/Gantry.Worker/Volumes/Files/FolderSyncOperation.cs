@@ -1,8 +1,8 @@
 namespace Gantry.Worker.Volumes.Files;
 
 /// <summary>
-/// What a <see cref="FolderSyncSender"/> tells a <see cref="FolderSyncReceiver"/>: one byte, followed by the arguments
-/// as <see cref="BinaryWriter"/> writes them.
+/// An operation that a <see cref="FolderSyncSender"/> sends to a <see cref="FolderSyncReceiver"/>: one byte, followed
+/// by the arguments in <see cref="BinaryWriter"/> format.
 /// </summary>
 internal enum FolderSyncOperation : byte
 {

@@ -107,7 +107,7 @@ internal sealed class FolderTarWriter(Stream archive)
         return Encoding.Latin1.GetBytes(text + new string('\0', TarFormat.GetPadding(text.Length)));
     }
 
-    // What does not fit into a field is in the records too, and these take precedence.
+    // Values that do not fit into a field are in the records too, and these take precedence.
     private void WriteHeader(FileEntry entry, string name, byte typeFlag, long size)
     {
         var header = new byte[TarFormat.BlockBytes];

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;
 
-/// <summary>Creates and removes entries below a folder. No path and no link can lead it outside of that folder.</summary>
+/// <summary>Creates and removes entries below a folder. No path and no link can escape that folder.</summary>
 /// <remarks>
 /// Methods throw <see cref="IOException"/> if the file system refuses, and <see cref="InvalidDataException"/> for a path
 /// that is invalid or whose parent is no folder.

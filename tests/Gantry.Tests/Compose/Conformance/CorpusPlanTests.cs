@@ -7,7 +7,7 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Compose.Conformance;
 
-/// <summary>What people wrote for other programs is not only read but would be deployed.</summary>
+/// <summary>Tests that third-party compose files can be deployed as well as parsed.</summary>
 public sealed partial class CorpusPlanTests(ITestOutputHelper output)
 {
     // The score must not fall. Why others are not planned stands below, beside one file whose constraint has an empty value.

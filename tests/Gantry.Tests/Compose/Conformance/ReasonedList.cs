@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Gantry.Tests.Compose.Conformance;
 
 /// <summary>
-/// A text file beside the tests with what is allowed to be otherwise, each under the reason why: a paragraph begins with the
-/// reason, in lines that begin with <c>#</c>, and its other lines are one entry each.
+/// A text file beside the tests with the allowed exceptions, grouped by reason: a paragraph begins with the reason, in
+/// lines that begin with <c>#</c>, and its other lines are one entry each.
 /// </summary>
 internal static class ReasonedList
 {

@@ -2,7 +2,7 @@ using Gantry.Manager.Crypto;
 
 namespace Gantry.Tests.Manager.Crypto;
 
-/// <summary>S11: what is kept of a password costs time to guess from.</summary>
+/// <summary>S11: stored password hashes are expensive to brute-force.</summary>
 public sealed class PasswordHasherTests
 {
     [Fact]

@@ -12,7 +12,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Dispatch;
 
-/// <summary>The time between two heartbeats is changed while a node speaks, which hears of it at its next one.</summary>
+/// <summary>
+/// Tests changing the heartbeat interval of a connected node, which receives it with its next heartbeat.
+/// </summary>
 public sealed class HeartbeatChangeTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();

@@ -11,7 +11,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Dispatch;
 
-/// <summary>A node is told what changed for it, and nothing else.</summary>
+/// <summary>Tests that a node receives only the changes that affect it.</summary>
 public sealed class NodeAssignmentsTests
 {
     private const string Front = "shop_front";

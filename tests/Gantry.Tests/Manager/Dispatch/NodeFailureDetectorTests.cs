@@ -9,7 +9,10 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Dispatch;
 
-/// <summary>The loop around <see cref="NodeLivenessDecision"/>: whether the manager itself was awake to hear anybody.</summary>
+/// <summary>
+/// The loop around <see cref="NodeLivenessDecision"/>: whether the manager itself was running and able to receive
+/// heartbeats.
+/// </summary>
 public sealed class NodeFailureDetectorTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

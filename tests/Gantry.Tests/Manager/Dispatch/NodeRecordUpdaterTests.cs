@@ -8,7 +8,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Tests.Manager.Dispatch;
 
-/// <summary>What the record of a node becomes by what is said of it.</summary>
+/// <summary>Tests how reports update a node's record.</summary>
 public sealed class NodeRecordUpdaterTests : IAsyncLifetime
 {
     private InboxRig? _opened;

@@ -14,7 +14,10 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Operations;
 
-/// <summary>S24, S25, S31 and S55: who may change stacks and no more gets nothing of a node, neither through a stack nor through what somebody else deployed.</summary>
+/// <summary>
+/// S24, S25, S31 and S55: a deployer cannot gain access to a node, through their own stack or through another user's
+/// deploy.
+/// </summary>
 public sealed class StackHostPrivilegeDetectorTests
 {
     private const string Plain = "services: {web: {image: a, environment: {A: b}, volumes: ['v:/v', '/anonymous', {type: tmpfs, target: /t}], cap_add: [CHOWN], cap_drop: [ALL], security_opt: ['no-new-privileges:true'], sysctls: {net.core.somaxconn: 1}, ipc: private, logging: {driver: local, options: {max-size: 1m}}, network_mode: none}, beside: {image: a, network_mode: 'service:web'}}\nvolumes: {v: {driver_opts: {type: tmpfs, device: tmpfs, o: 'size=1m,uid=1'}}}";

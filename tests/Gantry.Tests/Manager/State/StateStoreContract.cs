@@ -3,7 +3,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>What a store promises of its objects and transactions, whatever it is kept in. One run on each backend.</summary>
+/// <summary>Contract tests for objects and transactions, run against each backend.</summary>
 public abstract class StateStoreContract(TestedBackend backend) : OpenStore(backend)
 {
     [Fact]

@@ -4,7 +4,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>What a store tells of its past, to watchers and as events, whatever it is kept in. One run on each backend.</summary>
+/// <summary>Contract tests for watches and events, run against each backend.</summary>
 public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(backend)
 {
     [Fact]

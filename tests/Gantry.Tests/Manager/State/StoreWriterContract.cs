@@ -3,7 +3,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>What a store promises those who write at the same time, whatever it is kept in. One run on each backend.</summary>
+/// <summary>Contract tests for concurrent writers, run against each backend.</summary>
 public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(backend)
 {
     [Fact]

@@ -6,7 +6,10 @@ using Gantry.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Transport;
 
-/// <summary>S52: whatever a request contains, the server answers, never that it failed, and never with a secret, which is not stored in plain text either.</summary>
+/// <summary>
+/// S52: every request gets a response, never an internal error or a secret. Secrets are not stored in plain text
+/// either.
+/// </summary>
 public sealed class ApiFuzzTests
 {
     private const string Secret = "canary-4711-canary";

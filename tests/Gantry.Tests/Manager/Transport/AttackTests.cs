@@ -15,7 +15,7 @@ using Gantry.Tests.Manager.Features.Users;
 
 namespace Gantry.Tests.Manager.Transport;
 
-/// <summary>What somebody sends who is not let in, or wants more than they may. docs/security.md lists the numbers.</summary>
+/// <summary>Tests unauthenticated requests and privilege escalation. docs/security.md lists the numbers.</summary>
 public sealed class AttackTests
 {
     private const string Password = "correct horse battery";

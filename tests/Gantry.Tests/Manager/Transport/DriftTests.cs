@@ -5,7 +5,7 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Tests.Manager.Transport;
 
-/// <summary>What exists is not what the file asks for, as long as a worker says so.</summary>
+/// <summary>Tests drift between the file and the objects that workers report.</summary>
 public sealed class DriftTests
 {
     private const string Web = """

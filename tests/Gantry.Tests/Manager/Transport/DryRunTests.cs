@@ -16,7 +16,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Tests.Manager.Transport;
 
-/// <summary>Every route that changes something, asked only to say what it would do.</summary>
+/// <summary>Tests a dry run of every mutating route.</summary>
 public sealed partial class DryRunTests
 {
     private const string Token = "aaaaaaaaaaaaaaaa";

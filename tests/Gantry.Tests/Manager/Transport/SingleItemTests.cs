@@ -3,7 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Tests.Manager.Transport;
 
-/// <summary>One thing by its name, and what its ETag guards it against.</summary>
+/// <summary>Tests access to single objects by name, and their ETag preconditions.</summary>
 public sealed class SingleItemTests
 {
     private const string Login = """{"username":"ann","password":"secret-1"}""";

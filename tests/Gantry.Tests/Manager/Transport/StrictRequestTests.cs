@@ -3,7 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Tests.Manager.Transport;
 
-/// <summary>What a request says takes effect or is refused by name.</summary>
+/// <summary>Tests that every part of a request takes effect or is rejected by name.</summary>
 public sealed class StrictRequestTests
 {
     [Theory]

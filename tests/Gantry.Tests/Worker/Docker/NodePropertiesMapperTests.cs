@@ -8,7 +8,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Tests.Worker.Docker;
 
-/// <summary>What an engine says of itself, as the scheduler counts it.</summary>
+/// <summary>Tests the mapping from engine information to node properties.</summary>
 public sealed class NodePropertiesMapperTests
 {
     // As GET /info of Docker Engine 20.10 has it, with two --node-generic-resource of one kind and one of another.

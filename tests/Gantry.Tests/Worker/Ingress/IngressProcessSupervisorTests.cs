@@ -7,7 +7,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Worker.Ingress;
 
-/// <summary>An old task is stopped only after all nodes have said that they no longer lead to it: that includes their ingress.</summary>
+/// <summary>
+/// Tests that an old task stops only after all nodes, including their ingress, have stopped routing to it.
+/// </summary>
 public sealed class IngressProcessSupervisorTests
 {
     [Fact]

@@ -6,7 +6,7 @@ using Gantry.Worker.Ingress;
 
 namespace Gantry.Tests.Worker.Ingress;
 
-/// <summary>Keys and passwords are asked for once, and again when they are others.</summary>
+/// <summary>Tests that keys and passwords are fetched once, and again when they change.</summary>
 public sealed class IngressSecretResolverTests
 {
     private readonly List<string> _asked = [];

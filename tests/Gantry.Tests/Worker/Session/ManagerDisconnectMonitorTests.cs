@@ -5,7 +5,7 @@ using Gantry.Worker.Tasks;
 
 namespace Gantry.Tests.Worker.Session;
 
-/// <summary>What a worker that hears no manager does with its own containers.</summary>
+/// <summary>Tests how a worker handles its containers when the manager is unreachable.</summary>
 public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
 {
     private readonly WorkerNode _worker = new();

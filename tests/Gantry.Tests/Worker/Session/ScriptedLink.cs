@@ -7,7 +7,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Tests.Worker.Session;
 
-/// <summary>A manager that says what a test wants, and remembers what it hears.</summary>
+/// <summary>A fake manager that sends scripted messages and records those that it receives.</summary>
 internal sealed class ScriptedLink : IManagerClient
 {
     private readonly Lock _lock = new();

@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Worker.Tasks;
 
-/// <summary>An engine that was killed or hangs leaves its containers at work. What the kernel knows of them is known without it.</summary>
+/// <summary>
+/// Tests that containers keep running, and are tracked through the kernel, when the engine is killed or hangs.
+/// </summary>
 public sealed class EngineAwayTests : IAsyncDisposable
 {
     private readonly WorkerNode _worker = new();

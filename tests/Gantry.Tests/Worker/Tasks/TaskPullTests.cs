@@ -6,7 +6,7 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.Tests.Worker.Tasks;
 
-/// <summary>The image that a task waits for: pulled once, told of, and given up with the task.</summary>
+/// <summary>Tests that an image pull runs once, is reported, and is cancelled with its task.</summary>
 public sealed class TaskPullTests : IAsyncDisposable
 {
     private readonly WorkerNode _worker = new();

@@ -50,7 +50,7 @@ internal static class ServiceExplainer
             : (Plain(job, word, run.Reason is null ? $"Run {run.Number} {word}." : $"Run {run.Number} is {word}: {run.Reason}."), null);
     }
 
-    // The output of a task that was replaced in order says nothing about why its successor waits.
+    // The logs of a task that was replaced normally do not explain why its successor is waiting.
     private static ServiceTask? FindTaskWithLogs(Snapshot state, ServiceTask task) =>
         task is { State: >= TaskState.Starting, IsCrashLooping: false } ? task
         : TaskExplanationDetailCollector.Predecessor(state, task) is { } previous && (previous.HasFailed || !previous.IsStopRequested) ? previous

@@ -106,5 +106,6 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
     }
 }
 
+/// <summary>A task move in a rebalance plan.</summary>
 /// <param name="Why">What is better on the target node, in numbers.</param>
 internal sealed record PlannedMove(ServiceTask Task, Node From, Node To, MoveGain Gain, string Why);

@@ -77,7 +77,7 @@ internal static class JobReconciler
         foreach (var run in context.Tx.State.RunsOf(service.Id).Where(r => !r.HasFinished).ToList().TakeWhile(_ => !context.Tx.IsFull))
             Finish(context, run, JobRunState.Cancelled, service.IsRemoved ? "The service was removed." : "The stack was stopped.");
 
-        // When it is started again, the times in between are not made up for.
+        // Runs that were due while the service was stopped are skipped.
         if (service.CronStart is not null)
             context.Tx.Put(service with { CronStart = null });
     }

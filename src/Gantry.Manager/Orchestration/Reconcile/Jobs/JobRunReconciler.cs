@@ -12,7 +12,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 /// </summary>
 internal static class JobRunReconciler
 {
-    /// <param name="waitsFor">What the service needs before it may start, for people; null when it may.</param>
+    /// <param name="waitsFor">What the service needs before it may start, for display; null when it may.</param>
     public static void Apply(ReconcileContext context, Service service, JobRun run, string? waitsFor)
     {
         if (run.StartedAt is null && Predecessor(context, service, run) is { } predecessor)
@@ -45,7 +45,7 @@ internal static class JobRunReconciler
         return waitsFor is null && run.StartedAt is null ? next with { State = JobRunState.Running, StartedAt = context.Now } : next;
     }
 
-    /// <returns>Which earlier run it waits for, for people; null when it may start.</returns>
+    /// <returns>Which earlier run it waits for, for display; null when it may start.</returns>
     private static string? Predecessor(ReconcileContext context, Service service, JobRun run)
     {
         if (service.Spec.Cron is { Overlap: CronOverlapPolicy.Allow })

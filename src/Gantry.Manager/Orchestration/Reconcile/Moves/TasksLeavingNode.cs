@@ -9,7 +9,8 @@ namespace Gantry.Manager.Orchestration.Reconcile.Moves;
 /// <summary>The tasks of a service that must leave their node: it is drained, or the service may no longer run there. Valid for one round.</summary>
 internal sealed class TasksLeavingNode(ReconcileContext context, Service service)
 {
-    // Nodes and other services do not change while one service is reconciled, and a new snapshot after each change is dear.
+    // Nodes and other services do not change while one service is reconciled, and a new snapshot after each change is
+    // expensive.
     private readonly Snapshot _state = context.Tx.State;
     private readonly HashSet<TaskAddress> _fixedForOthers = [.. ExclusiveResourceHandover.AddressesOfOthers(context.Tx.State, service)];
     private readonly Lazy<IReadOnlySet<TaskId>> _misplaced = new(() => context.MisplacedOf(service));
@@ -24,7 +25,7 @@ internal sealed class TasksLeavingNode(ReconcileContext context, Service service
 
     public bool IsMisplaced(ServiceTask task) => _misplaced.Value.Contains(task.Id);
 
-    /// <summary>Misplaced tasks harm nobody where they are: no more of them are replaced at a time than by an update.</summary>
+    /// <summary>Moving misplaced tasks is not urgent, so it is limited to the parallelism of an update.</summary>
     public bool MayReplaceIn(SlotTasks slot) => context.Tx.State.TasksOf(service.Id)
         .Where(t => t.IsLive && t.Slot != slot.Slot)
         .GroupBy(t => t.Slot)

@@ -10,7 +10,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Releases;
 /// <summary>Finds the changes of a failed release that stay in place. Pure.</summary>
 internal static class KeptChangeFinder
 {
-    /// <returns>By service: why a rollback of the stack must not undo its change, for people.</returns>
+    /// <returns>By service: why a rollback of the stack must not undo its change, for display.</returns>
     public static Dictionary<string, string> FindUnsafeToUndo(
         Snapshot state, string stack, StackRelease release, ReleaseFailure failure)
     {

@@ -93,7 +93,7 @@ internal static class DeploymentProgressRecorder
         !after.Services.SequenceEqual(before.Services) || after.Failures.Count != before.Failures.Count
         || !after.AllowedActions.SequenceEqual(before.AllowedActions) || !after.EngineWarnings.SequenceEqual(before.EngineWarnings);
 
-    // However a service is doing while it waits for its turn to stop, that is no failure of the stop.
+    // The health of a service that is waiting to be stopped does not fail the stop.
     private static ServiceDeploymentProgress ProgressOf(ReconcileContext context, Service service, Deployment deployment) =>
         !service.IsRemoved && context.Tx.State.FindStack(service.Stack) is { } stack && (stack.IsRemoved || (stack.IsStopped && !service.IsStopped))
             ? new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted: 0, Done: 0) { Blocked = "waiting for the services that depend on it to stop" }
@@ -164,7 +164,9 @@ internal static class DeploymentProgressRecorder
     private static bool IsLeaving(Service service, ServiceTask task) =>
         task.Desired >= DesiredTaskState.Shutdown || (task.Revision != service.Revision && service.ServingRevision != service.Revision);
 
-    /// <returns>Why a task stays where its service may no longer run, for people; null when each can still move.</returns>
+    /// <returns>
+    /// Why a task stays where its service may no longer run, for display; null when each can still move.
+    /// </returns>
     private static string? Stranded(ReconcileContext context, Service service, IEnumerable<ServiceTask> misplaced) => misplaced
         .Select(task => (Task: task, Next: context.Tx.State.TasksOf(service.Id).LastOrDefault(t => t.Slot == task.Slot && t.CreatedAt > task.CreatedAt)))
         .Where(pair => pair.Next is { HasEnded: true, IsStopRequested: false } or { IsLive: true, NodeId: null } && pair.Next.Observed.Message != TaskStatusMessages.NoNodeYet)
@@ -219,7 +221,7 @@ internal static class DeploymentProgressRecorder
         if (task.State == TaskState.Complete)
             return task is { HasCompleted: true, IsStopRequested: false } && service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
 
-        // Who writes a monitor wants every task watched that long, also a healthy one.
+        // An explicit monitor period applies to every task, including healthy ones.
         var doneAt = service.UpdatePolicy.Monitor is { } monitor && task.IsInService ? task.InServiceSince + monitor : task.StableAt(failures.GetProofTime(task));
         if (failures.IsCrashLoop(task) || doneAt is not { } stableAt)
             return false;

@@ -38,7 +38,9 @@ internal static class DeploymentRelease
         return progress with { State = DeploymentState.Succeeded, Blocked = note };
     }
 
-    /// <returns>Why the deployment has failed, for people. Null if it has not, and while its stack is going back.</returns>
+    /// <returns>
+    /// Why the deployment has failed, for display. Null if it has not, and while its stack is going back.
+    /// </returns>
     public static string? FindFailure(Snapshot state, StackRelease? release, Deployment deployment)
     {
         if (release?.Failure is not { } failure)

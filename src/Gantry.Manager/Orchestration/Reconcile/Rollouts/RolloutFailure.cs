@@ -5,8 +5,11 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 
-/// <summary>Why an update ends early, and what follows: it stops where it is, or the last version that worked is restored.</summary>
-/// <param name="Reason">For people: which task failed, and why.</param>
+/// <summary>
+/// Why an update ends early, and the resulting action: it stops where it is, or the last version that worked is
+/// restored.
+/// </summary>
+/// <param name="Reason">User-facing text: which task failed, and why.</param>
 internal sealed record RolloutFailure(ServiceTask Task, string Reason)
 {
     /// <returns>Null while no more slots have failed than the file allows, and the update makes progress.</returns>
@@ -22,7 +25,9 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         return failed.Count > policy.MaxFailureRatio * slots.Count ? new RolloutFailure(failed[0], context.FailureOf(failed[0])) : Stuck(context, service, slots, rollout);
     }
 
-    /// <returns>Why a job that must complete before the new version starts never will, for people; null if it may.</returns>
+    /// <returns>
+    /// Why a job that must complete before the new version starts never will, for display; null if it may.
+    /// </returns>
     private static string? FailedJobOf(ReconcileContext context, Service service)
     {
         var state = context.Tx.State;
@@ -64,7 +69,10 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
     private static ServiceTask? FailureIn(Service service, SlotTasks slot, StartupFailureJudge judge) => slot.Tasks.FirstOrDefault(t =>
         t.Revision == service.Revision && t.CreatedAt >= service.UpdatedAt && (t.HasFailed || HasEndedEarly(service, t)) && !judge.IsExcused(t));
 
-    /// <summary>As in Swarm: what is always restarted is meant to run on, so that even a good end is a failure while it is watched.</summary>
+    /// <summary>
+    /// As in Swarm, a task that always restarts is expected to keep running, so even a successful exit is a failure
+    /// during the monitor period.
+    /// </summary>
     public static bool HasEndedEarly(Service service, ServiceTask task) =>
         task is { HasCompleted: true, IsStopRequested: false } && service.Spec.Restart.Condition == RestartCondition.Any
         && !(task.EndedAt - task.InServiceSince >= (service.UpdatePolicy.Monitor ?? RolloutReconciler.WatchedFor));

@@ -47,7 +47,7 @@ internal static class RolloutProgressLimit
         return false;
     }
 
-    /// <returns>What the update waits for, for people; null while it goes on by itself within moments.</returns>
+    /// <returns>Why the update is waiting; null if it will continue on its own shortly.</returns>
     public static string? Waiting(Service service) => service.Rollout switch
     {
         _ when service.WantedReplicas == 0 => null,
@@ -59,7 +59,7 @@ internal static class RolloutProgressLimit
         _ => null,
     };
 
-    /// <summary>Whether the update goes on only when a user asks for it.</summary>
+    /// <summary>Whether the update needs a user action to continue.</summary>
     public static bool NeedsUser(Service service) => service.Rollout is { } rollout
         && (rollout.IsPaused || (rollout.StepReachedAt is not null && HasStepsLeft(service, rollout) && service.Release.Steps[rollout.StepsDone].Pause is null));
 

@@ -16,7 +16,10 @@ internal static class RolloutReconciler
     /// <summary>After the last task was replaced, a failure within this time still ends the update, unless the file has a <c>monitor</c>.</summary>
     public static readonly TimeSpan WatchedFor = TimeSpan.FromSeconds(10);
 
-    /// <summary>Until a task of the new version has proved it, at most one slot in so many is replaced; but always the first step.</summary>
+    /// <summary>
+    /// Until a task of the new version has proved stable, at most one in this many slots is replaced. The first step is
+    /// always allowed.
+    /// </summary>
     private const int UnprovenOneIn = 3;
 
     /// <param name="mayStart">Whether the service has what it needs to start.</param>
@@ -194,8 +197,8 @@ internal static class RolloutReconciler
     }
 
     /// <summary>
-    /// Whether published ports lead to the new task. A worker of an older version does not say so, and a port may be held by
-    /// another process: after some time the update goes on.
+    /// Whether published ports route to the new task. Older workers do not report this, and another process may hold a
+    /// port, so the update continues after a timeout.
     /// </summary>
     public static bool IsReachable(ReconcileContext context, Service service, ServiceTask task)
     {

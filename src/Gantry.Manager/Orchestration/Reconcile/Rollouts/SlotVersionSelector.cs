@@ -94,7 +94,7 @@ internal sealed class SlotVersionSelector
         slot.Old(_service.Revision) is null && slot.Current(_service.Revision) is not null
         && slot.Tasks.LastOrDefault(t => t.Revision != _service.Revision) is { IsStopRequested: true };
 
-    // A version that does not work is not started again: the update may be its repair.
+    // Do not restart a broken version: the update may be the fix.
     private bool IsWaitingForItsTurn(SlotTasks slot, Rollout rollout) =>
         !SidecarReconciler.IsOne(_service) && _service.ServingRevision is null
         && slot.Current(_service.Revision) is null && slot.Newest is { } last && last.Revision != _service.Revision

@@ -5,13 +5,15 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 
-/// <summary>Copies what became of a deployment's tasks into its record, which outlives theirs. Pure.</summary>
+/// <summary>Copies task outcomes into the deployment record, which outlives the task records. Pure.</summary>
 internal static class TaskOutcomeCollector
 {
     /// <summary>With 4 KB of output each, and the outcomes, a record stays below half of the 1.5 MiB that etcd takes in one request.</summary>
     private const int MostFailures = 100;
 
-    /// <summary>Asked in each round: a slot is refilled after a failure, and the records of its earlier tasks are removed.</summary>
+    /// <summary>
+    /// Called in each round: a slot is refilled after a failure, and the records of its earlier tasks are removed.
+    /// </summary>
     public static IReadOnlyList<TaskFailure> FailuresOf(Snapshot state, IEnumerable<Service> services, Deployment deployment)
     {
         if (deployment.Failures.Count >= MostFailures)
@@ -31,7 +33,9 @@ internal static class TaskOutcomeCollector
         return [.. deployment.Failures, .. failed];
     }
 
-    /// <summary>Asked when the deployment finishes, so that its record is not rewritten for each step of each task.</summary>
+    /// <summary>
+    /// Called when the deployment finishes, so that its record is not rewritten for each step of each task.
+    /// </summary>
     public static Deployment WithOutcomes(Snapshot state, IReadOnlyList<Service> services, Deployment deployment)
     {
         var failures = FailuresOf(state, services, deployment);

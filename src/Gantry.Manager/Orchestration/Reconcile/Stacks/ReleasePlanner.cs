@@ -124,7 +124,8 @@ internal static class ReleasePlanner
             .Where(s => jobs.Count > 0 && changes.ContainsKey(s.Name) && !PreDeployJob.Matches(s))
             .Where(s => HasTasksToStart(state, state.FindService(revision.Stack, s.Name), s)).ToList();
 
-        // A job also lets pass what earlier jobs depend on. Otherwise two jobs could hold each other's dependencies.
+        // A job does not hold back the dependencies of earlier jobs. Otherwise two jobs could block each other's
+        // dependencies.
         foreach (var (job, needs) in jobs)
         {
             candidates.RemoveAll(s => needs.Contains(s.Name));

@@ -85,7 +85,7 @@ internal static class ReleaseReconciler
         return job.Spec.Cron is null && JobRunQueries.FindFinalFailure(state, job) is { } run ? run.Reason ?? $"{run.Name} failed." : null;
     }
 
-    // What fails after 'service update' is that update, not the deploy before it.
+    // A failure after 'service update' belongs to that update, not to the earlier deploy.
     private static bool WasChangedByHand(Snapshot state, Service service, StackRelease release) =>
         state.DeploymentsOf(service.Stack).Any(d =>
             d.Service == service.Name && d.Kind != DeploymentTrigger.Scale && d.CreatedAt > release.StartedAt);

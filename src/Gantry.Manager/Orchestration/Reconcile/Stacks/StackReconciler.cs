@@ -64,7 +64,7 @@ internal static class StackReconciler
     /// Those that no running service depends on, as Docker Compose stops them: an application may need its database to shut down. Tasks
     /// on nodes that cannot report their end hold up nothing.
     /// </summary>
-    /// <param name="left">The services of the stack that were not told to stop yet.</param>
+    /// <param name="left">The services of the stack that have not been marked to stop yet.</param>
     private static List<Service> NextToStop(Snapshot state, Stack stack, List<Service> left)
     {
         if (left.Count == 0)

@@ -24,7 +24,7 @@ internal static class StackRollback
         stack = stack with { Release = release };
         context.Tx.Put(stack);
 
-        // For a deploy of one service, the event of that service has said it all.
+        // If the deploy changed only one service, that service's event is sufficient.
         if (changes.Keys.Any(name => name != failure.Service))
         {
             var message = $"The release of revision {release.Revision} of stack {stack.Name} is rolled back: {failure.Reason}";
@@ -119,7 +119,7 @@ internal static class StackRollback
         return restored;
     }
 
-    /// <returns>The other service whose failure takes this one back; null if it has failed itself.</returns>
+    /// <returns>The other service whose failure rolls this one back; null if it has failed itself.</returns>
     private static string? FindCause(Service service, ReleaseFailure failure) =>
         service.Name == failure.Service
         || (service.Rollback is { IsRequested: false } && service.Spec.DependsOn.All(d => d.Service != failure.Service))

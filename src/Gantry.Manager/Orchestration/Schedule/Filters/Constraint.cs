@@ -129,6 +129,7 @@ internal sealed class Constraint
         value is not null && VersionNumber.TryParse(value) is { } number ? number.CompareTo(_bound) : null;
 }
 
+/// <summary>The comparison operator of a placement constraint.</summary>
 internal enum ConstraintOperator
 {
     Equal,

@@ -19,7 +19,7 @@ internal sealed record ParsedConstraint(string Property, ConstraintOperator Oper
         (">", ConstraintOperator.More),
     ];
 
-    /// <returns>What is wrong, for people; null when <paramref name="parts"/> is set.</returns>
+    /// <returns>What is wrong, for display; null when <paramref name="parts"/> is set.</returns>
     public static string? TryRead(string text, [NotNull] out ParsedConstraint? parts)
     {
         parts = new ParsedConstraint("", ConstraintOperator.Equal, []);

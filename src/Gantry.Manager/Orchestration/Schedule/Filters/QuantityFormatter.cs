@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Gantry.Manager.Orchestration.Schedule.Filters;
 
 /// <summary>
-/// Formats amounts for people. Free amounts are rounded down and required ones up, so that a message never shows two
+/// Formats amounts for display. Free amounts are rounded down and required ones up, so that a message never shows two
 /// equal numbers.
 /// </summary>
 internal static class QuantityFormatter

@@ -8,7 +8,7 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Cluster;
 
-/// <summary>What holds for the whole cluster, as it is read and changed over HTTP.</summary>
+/// <summary>Tests reading and changing the cluster settings over HTTP.</summary>
 public sealed class ClusterTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -13,7 +13,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Features.Ingress;
 
-/// <summary>What an ACME server that does not do its work may cost, and what not.</summary>
+/// <summary>Tests certificate renewal with a failing ACME server.</summary>
 public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);

@@ -9,7 +9,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Features.Services;
 
-/// <summary>The one word that people read first about a service.</summary>
+/// <summary>Tests the state that is shown for a service.</summary>
 public sealed class ServiceItemMapperTests
 {
     private readonly SampleObjects _samples = new();

@@ -5,7 +5,7 @@ using Gantry.Tests.Manager.Operations;
 
 namespace Gantry.Tests.Manager.Features.Stacks;
 
-/// <summary>What files may say and is not carried out yet is refused by name, or told.</summary>
+/// <summary>Tests that unsupported compose features are rejected by name or reported.</summary>
 public sealed class UnsupportedFeatureDetectorTests
 {
     public static TheoryData<ServiceSpec, string> Refused => new()

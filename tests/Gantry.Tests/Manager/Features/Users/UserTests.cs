@@ -10,7 +10,7 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Users;
 
-/// <summary>Who may do what, asked of the real API with real tokens and cookies.</summary>
+/// <summary>Tests permissions against the real API, with real tokens and cookies.</summary>
 public sealed class UserTests
 {
     private const string Password = "correct horse battery";

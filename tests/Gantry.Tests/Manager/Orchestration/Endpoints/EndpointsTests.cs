@@ -12,7 +12,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Orchestration.Endpoints;
 
-/// <summary>Traffic and names are given to what is in service, and to nothing else.</summary>
+/// <summary>Tests that only tasks in service get traffic and DNS records.</summary>
 public sealed class EndpointsTests
 {
     private const string Front = "shop_front";

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
-/// <summary>A store, the real rounds of deciding, and workers that obey when it is their turn, which chance says.</summary>
+/// <summary>A store, the real reconcile rounds, and simulated workers that act in random order.</summary>
 internal sealed class ConvergedCluster(StateStore store, IdGenerator ids, Random chance) : IAsyncDisposable
 {
     public static readonly DateTimeOffset Now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);

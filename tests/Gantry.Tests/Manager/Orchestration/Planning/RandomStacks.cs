@@ -7,7 +7,7 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
-/// <summary>Clusters and stacks as chance makes them, small enough to be read when a test fails.</summary>
+/// <summary>Generates random clusters and stacks that are small enough to read when a test fails.</summary>
 internal sealed class RandomStacks(Random chance, IdGenerator ids)
 {
     private const long Core = 1_000_000_000;

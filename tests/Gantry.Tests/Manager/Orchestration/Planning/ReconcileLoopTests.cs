@@ -9,7 +9,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
-/// <summary>A server whose deciding has an error that never lets it settle still answers, and says what it was at.</summary>
+/// <summary>
+/// Tests that a server whose reconcile loop never converges stays responsive and reports what it was working on.
+/// </summary>
 public sealed class ReconcileLoopTests : IAsyncDisposable
 {
     private readonly ManualTime _time = new();

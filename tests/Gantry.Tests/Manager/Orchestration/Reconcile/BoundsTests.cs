@@ -9,7 +9,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Orchestration.Reconcile;
 
-/// <summary>How much of the past is kept, and that nothing is forgotten that is still needed to decide.</summary>
+/// <summary>Tests history limits, and that records needed for decisions are kept.</summary>
 public sealed class BoundsTests
 {
     private static readonly DateTimeOffset Now = SampleObjects.Time;

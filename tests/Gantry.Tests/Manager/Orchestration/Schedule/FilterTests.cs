@@ -5,7 +5,7 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
-/// <summary>What each filter says, word for word: people and their scripts read it.</summary>
+/// <summary>Tests the exact message of each filter, which users and scripts read.</summary>
 public sealed class FilterTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
-/// <summary>What is told when no node fits, of all nodes together, word for word: people and their scripts read it.</summary>
+/// <summary>Tests the exact report when no node fits, which users and scripts read.</summary>
 public sealed class PlacementFailureReportTests
 {
     [Fact]

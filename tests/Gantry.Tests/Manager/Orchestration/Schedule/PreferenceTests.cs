@@ -3,7 +3,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
-/// <summary>What a service would rather have, by weight.</summary>
+/// <summary>Tests weighted placement preferences.</summary>
 public sealed class PreferenceTests
 {
     private static readonly SchedulerNode Fast = PlacementFixture.Node("fast", 4, 8 * PlacementFixture.GiB, "disk=ssd", "zone=eu");
