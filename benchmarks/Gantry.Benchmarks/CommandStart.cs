@@ -43,9 +43,9 @@ internal static class CommandStart
         var configs = await ReadLargeFileAsync(run, ct);
         return
         [
-            new Figure("gantry version", MedianOf(versions), Bound.AtMost, 80, "ms"),
-            new Figure("gantry stack ls -o json", MedianOf(lists), Bound.AtMost, 100, "ms"),
-            new Figure("gantry stack config, 6,000 lines", MedianOf(configs), Bound.AtMost, 400, "ms"),
+            new Figure("gantry version", GetMedian(versions), Bound.AtMost, 80, "ms"),
+            new Figure("gantry stack ls -o json", GetMedian(lists), Bound.AtMost, 100, "ms"),
+            new Figure("gantry stack config, 6,000 lines", GetMedian(configs), Bound.AtMost, 400, "ms"),
             new Figure("gantry server, until it answers", Samples.Median(starts), Bound.AtMost, 1_000, "ms"),
         ];
     }
@@ -87,7 +87,7 @@ internal static class CommandStart
 
         """));
 
-    public static double MedianOf(IEnumerable<TimeSpan> samples) => Samples.Median(samples.Select(s => s.TotalMilliseconds));
+    public static double GetMedian(IEnumerable<TimeSpan> samples) => Samples.Median(samples.Select(s => s.TotalMilliseconds));
 
     public static async Task StartAsync(string binary, string[] arguments, CancellationToken ct)
     {

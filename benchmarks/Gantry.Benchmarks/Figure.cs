@@ -11,13 +11,13 @@ internal sealed record Figure(string Name, double Measured, Bound Bound, double 
     public string Verdict => IsMet ? "PASS" : "FAIL";
 
     /// <summary>Measured with its unit, e.g. <c>36.2 ms</c> or <c>212,000 /s</c>.</summary>
-    public string MeasuredText => Text(Measured);
+    public string MeasuredText => FormatValue(Measured);
 
-    public string TargetText => $"{(Bound is Bound.AtMost ? "≤" : "≥")} {Text(Target)}";
+    public string TargetText => $"{(Bound is Bound.AtMost ? "≤" : "≥")} {FormatValue(Target)}";
 
     public override string ToString() => $"{Name}: {MeasuredText}, wanted {TargetText}";
 
     // Three digits tell a ratio of 1.04 from 1.05; more would be noise.
-    private string Text(double value) =>
+    private string FormatValue(double value) =>
         $"{value.ToString(Math.Abs(value) switch { < 10 => "0.00", < 100 => "0.0", _ => "#,0" }, CultureInfo.InvariantCulture)} {Unit}";
 }

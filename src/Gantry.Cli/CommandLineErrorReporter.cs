@@ -11,7 +11,7 @@ internal static class CommandLineErrorReporter
     private const int LongestTypo = 2;
 
     /// <summary>Detects unknown options, which the parser would accept as arguments: a stack called <c>--ys</c>.</summary>
-    public static CliException? OfUnknownOption(ParseResult parsed)
+    public static CliException? DetectUnknownOption(ParseResult parsed)
     {
         // Arguments after -- belong to the command in the container.
         var own = parsed.Tokens.TakeWhile(t => t.Type != TokenType.DoubleDash).ToHashSet();
@@ -20,38 +20,38 @@ internal static class CommandLineErrorReporter
         if (unknown is null)
             return null;
         var path = parsed.CommandResult.Command.GetFullName();
-        return CliException.Usage(
+        return CliException.CreateUsageError(
             $"Unknown option {unknown.Value} for '{path}'.",
-            Nearest(parsed.CommandResult.Command, unknown.Value) is { } meant
+            FindNearest(parsed.CommandResult.Command, unknown.Value) is { } meant
                 ? $"Did you mean '{meant}'? See {path} --help."
                 : $"See {path} --help.");
     }
 
-    public static CliException Of(ParseResult parsed)
+    public static CliException ToException(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
         var path = parsed.CommandResult.Command.GetFullName();
         var wrong = parsed.UnmatchedTokens.Count > 0 ? parsed.UnmatchedTokens[0] : null;
-        if (wrong is not null && Nearest(command, wrong) is { } meant)
-            return CliException.Usage($"Unknown command or argument '{wrong}' for '{path}'.", $"Did you mean '{meant}'? See {path} --help.");
+        if (wrong is not null && FindNearest(command, wrong) is { } meant)
+            return CliException.CreateUsageError($"Unknown command or argument '{wrong}' for '{path}'.", $"Did you mean '{meant}'? See {path} --help.");
 
         if (wrong?.Contains('=') == true && command.Options.Any(o => o.Name == "--follow") && command.Options.Any(o => o.Name == "--filter"))
-            return CliException.Usage($"Unknown argument '{wrong}' for '{path}'.", $"-f means --follow here. To filter, use --filter {wrong}.");
+            return CliException.CreateUsageError($"Unknown argument '{wrong}' for '{path}'.", $"-f means --follow here. To filter, use --filter {wrong}.");
 
         var message = command.Subcommands.Count > 0 && command.Action is null && wrong is null
             ? $"'{path}' needs a subcommand: {string.Join(", ", command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name))}."
             : wrong is not null ? $"Unknown argument '{wrong}' for '{path}'." : parsed.Errors[0].Message;
-        return CliException.Usage(message, $"See {path} --help.");
+        return CliException.CreateUsageError(message, $"See {path} --help.");
     }
 
-    private static string? Nearest(Command command, string typed)
+    private static string? FindNearest(Command command, string typed)
     {
         var isOption = typed.StartsWith('-');
         var candidates = isOption
             ? command.Options.Where(o => !o.Hidden).Select(o => o.Name)
             : command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name);
         return candidates
-            .Select(name => (Name: name, Distance: Distance(name, typed)))
+            .Select(name => (Name: name, Distance: GetEditDistance(name, typed)))
             .Where(c => c.Distance <= LongestTypo || (typed.Length > 2 && c.Name.StartsWith(typed, StringComparison.Ordinal)))
             .OrderBy(c => c.Distance)
             .Select(c => c.Name)
@@ -59,7 +59,7 @@ internal static class CommandLineErrorReporter
     }
 
     /// <summary>Levenshtein distance: insertions, deletions and replacements from one word to the other.</summary>
-    private static int Distance(string a, string b)
+    private static int GetEditDistance(string a, string b)
     {
         var row = Enumerable.Range(0, b.Length + 1).ToArray();
         for (var i = 1; i <= a.Length; i++)

@@ -11,14 +11,14 @@ internal static class CommandLineRunner
     public static async Task<int> RunAsync(
         IReadOnlyList<string> args, CliEnvironment environment, CommandTreeExtension extension, CancellationToken ct)
     {
-        var code = await OutcomeAsync(() => ParseAndRunAsync(args, environment, extension, ct), args, environment, ct);
+        var code = await RunAndReportErrorsAsync(() => ParseAndRunAsync(args, environment, extension, ct), args, environment, ct);
 
         // Flushing the output can fail too. If the reader closed it early, the exit code stays the same.
-        var flushed = await OutcomeAsync(() => FlushAsync(environment), args, environment, ct);
+        var flushed = await RunAndReportErrorsAsync(() => FlushAsync(environment), args, environment, ct);
         return code == ExitCode.Ok ? flushed : code;
     }
 
-    private static async Task<int> OutcomeAsync(
+    private static async Task<int> RunAndReportErrorsAsync(
         Func<Task<int>> act, IReadOnlyList<string> args, CliEnvironment environment, CancellationToken ct)
     {
         var printer = new Printer(environment);
@@ -29,9 +29,9 @@ internal static class CommandLineRunner
         }
         catch (CliException e)
         {
-            printer.Error(e);
+            printer.WriteError(e);
             if (isDebug)
-                printer.Note(e.ToString());
+                printer.WriteNote(e.ToString());
             return e.ExitCode;
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -46,9 +46,9 @@ internal static class CommandLineRunner
         catch (Exception e)
         {
             // The last boundary: a bug must end in an error message, not in a crash dump.
-            printer.Error(new CliException(ExitCode.Error, $"Unexpected error: {e.Message}", "Run the command again with --debug and report the stack trace."));
+            printer.WriteError(new CliException(ExitCode.Error, $"Unexpected error: {e.Message}", "Run the command again with --debug and report the stack trace."));
             if (isDebug)
-                printer.Note(e.ToString());
+                printer.WriteNote(e.ToString());
             return ExitCode.Error;
         }
     }
@@ -60,11 +60,11 @@ internal static class CommandLineRunner
         if (args is ["--version"])
             args = ["version", "--client"];
         var root = CommandTree.Create(environment, extension, new CompletionNameProvider());
-        var parsed = root.Parse(ExecArgumentSplitter.Separated(args), new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (CommandLineErrorReporter.OfUnknownOption(parsed) is { } unknown)
+        var parsed = root.Parse(ExecArgumentSplitter.InsertSeparator(args), new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (CommandLineErrorReporter.DetectUnknownOption(parsed) is { } unknown)
             throw unknown;
         if (parsed.Errors.Count > 0)
-            throw CommandLineErrorReporter.Of(parsed);
+            throw CommandLineErrorReporter.ToException(parsed);
 
         var configuration = new InvocationConfiguration
         {

@@ -13,30 +13,30 @@ internal static class CompletionCandidatesCommand
     {
         var words = new Argument<string[]>("WORD") { Arity = ArgumentArity.ZeroOrMore };
         return new Command("__complete", "Print the completions that the completion scripts request") { Hidden = true }.With(words)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                foreach (var candidate in await CandidatesAsync(session, session.Get(words), extension, ct))
-                    session.Printer.Line(TerminalTextSanitizer.Of(candidate));
+                foreach (var candidate in await GetCandidatesAsync(session, session.Get(words), extension, ct))
+                    session.Printer.WriteLine(TerminalTextSanitizer.Sanitize(candidate));
                 return ExitCode.Ok;
             });
     }
 
-    private static async Task<IReadOnlyList<string>> CandidatesAsync(
+    private static async Task<IReadOnlyList<string>> GetCandidatesAsync(
         CommandContext session, IReadOnlyList<string> words, CommandTreeExtension extension, CancellationToken ct)
     {
         var names = new CompletionNameProvider();
         var root = CommandTree.Create(session.Environment, extension, names);
-        var candidates = Candidates(root, words);
+        var candidates = GetCandidates(root, words);
         if (names.Wanted.Count == 0)
             return candidates;
         await new CompletionNameCache(session.Environment, root.Parse(words)).FetchAsync(names, ct);
-        return Candidates(root, words);
+        return GetCandidates(root, words);
     }
 
-    private static List<string> Candidates(RootCommand root, IReadOnlyList<string> words)
+    private static List<string> GetCandidates(RootCommand root, IReadOnlyList<string> words)
     {
         var last = words.Count > 0 ? words[^1] : "";
-        return [.. Completions(root, words, last)
+        return [.. GetCompletions(root, words, last)
             .Select(c => c.InsertText ?? c.Label)
             .Where(c => c.StartsWith(last, StringComparison.Ordinal) && (last.StartsWith('-') || !c.StartsWith('-')))
             .Distinct()
@@ -45,10 +45,10 @@ internal static class CompletionCandidatesCommand
 
     // By default the parser offers the values of all arguments of a command, and treats the empty word under the cursor
     // as the end of the previous one.
-    private static IEnumerable<CompletionItem> Completions(RootCommand root, IReadOnlyList<string> words, string last)
+    private static IEnumerable<CompletionItem> GetCompletions(RootCommand root, IReadOnlyList<string> words, string last)
     {
         var parsed = root.Parse(words);
-        if (!last.StartsWith('-') && OwnerOf(parsed) is { } owner)
+        if (!last.StartsWith('-') && FindOwner(parsed) is { } owner)
             return owner.GetCompletions(parsed.GetCompletionContext());
         if (last.Length > 0)
             return parsed.GetCompletions(null);
@@ -57,7 +57,7 @@ internal static class CompletionCandidatesCommand
     }
 
     /// <returns>The argument or option to which the last word belongs; null if there is none.</returns>
-    private static Symbol? OwnerOf(ParseResult parsed)
+    private static Symbol? FindOwner(ParseResult parsed)
     {
         if (parsed.Tokens.Count == 0)
             return null;

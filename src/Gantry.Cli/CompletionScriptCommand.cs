@@ -12,9 +12,9 @@ internal static class CompletionScriptCommand
         var shell = new Argument<string>("SHELL") { Description = "Shell: bash, zsh, fish or pwsh" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish", "pwsh");
         return new Command("completion", "Print the completion script for a shell, for example: source <(gantry completion bash)").With(shell)
-            .Does(parts, (session, _) =>
+            .WithAction(parts, (session, _) =>
             {
-                session.Printer.Raw(CompletionScripts.Read(session.Get(shell)));
+                session.Printer.WriteRaw(CompletionScripts.Read(session.Get(shell)));
                 return Task.FromResult(ExitCode.Ok);
             });
     }

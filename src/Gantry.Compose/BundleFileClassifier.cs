@@ -11,30 +11,30 @@ public static class BundleFileClassifier
     /// <summary>
     /// Returns the bundle's variables together with those of its env file, and any errors in that file.
     /// </summary>
-    public static DotenvParseResult Variables(Bundle bundle)
+    public static DotenvParseResult ReadVariables(Bundle bundle)
     {
         if (bundle.EnvFile is not { } path)
             return new DotenvParseResult(bundle.Variables, []);
         if (bundle.Find(path) is not { } file)
             return new DotenvParseResult(bundle.Variables, [new ComposeProblem(ProblemSeverity.Error, "file_missing", "The env file is missing from the request.", path, 0, 0)]);
         var parsed = DotenvParser.Parse(file.Path, file.Content, bundle.Variables.GetValueOrDefault);
-        return parsed with { Values = parsed.Values.Over(bundle.Variables) };
+        return parsed with { Values = parsed.Values.Merge(bundle.Variables) };
     }
 
     /// <summary>Returns the paths of the files that compose files name, other than for secrets, and of the env file.</summary>
     /// <param name="stack">As read from the bundle.</param>
     /// <param name="texts">Cache of parsed files.</param>
-    public static IReadOnlyCollection<string> NamedFiles(StackSpec stack, Bundle bundle, ParsedYamlCache texts)
+    public static IReadOnlyCollection<string> GetReferencedFiles(StackSpec stack, Bundle bundle, ParsedYamlCache texts)
     {
-        var needs = ComposeFileReferences.Of(bundle.ComposeFiles, bundle.Variables, texts);
+        var needs = ComposeFileReferences.Collect(bundle.ComposeFiles, bundle.Variables, texts);
         var named = needs.Files.Select(f => f.Path)
             .Concat(needs.Includes.SelectMany(i => i.Paths))
             .Concat(stack.Configs.Select(c => c.File))
             .Append(bundle.EnvFile);
-        var secrets = Cleaned(stack.Secrets.Select(s => s.File));
-        var shown = Cleaned(named).Except(secrets).ToHashSet(StringComparer.Ordinal);
+        var secrets = NormalizePaths(stack.Secrets.Select(s => s.File));
+        var shown = NormalizePaths(named).Except(secrets).ToHashSet(StringComparer.Ordinal);
         return [.. bundle.Files.Select(f => f.Path).Where(p => shown.Contains(PathNormalizer.Clean(p)))];
     }
 
-    private static IEnumerable<string> Cleaned(IEnumerable<string?> paths) => paths.OfType<string>().Select(PathNormalizer.Clean);
+    private static IEnumerable<string> NormalizePaths(IEnumerable<string?> paths) => paths.OfType<string>().Select(PathNormalizer.Clean);
 }

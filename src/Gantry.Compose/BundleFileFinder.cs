@@ -8,12 +8,12 @@ internal static class BundleFileFinder
 {
     /// <summary>Finds a file that a compose file refers to; null if the bundle does not have it, or it is not text.</summary>
     /// <param name="path">Relative to the project folder; <c>./a</c> and <c>a</c> are the same.</param>
-    public static BundleFile? Find(this Bundle bundle, string path) => In(bundle.Files, path);
+    public static BundleFile? Find(this Bundle bundle, string path) => FindByPath(bundle.Files, path);
 
     /// <summary>Like <see cref="Find"/>, but also searches the compose files.</summary>
-    public static BundleFile? FindCompose(this Bundle bundle, string path) => In(bundle.Files, path) ?? In(bundle.ComposeFiles, path);
+    public static BundleFile? FindCompose(this Bundle bundle, string path) => FindByPath(bundle.Files, path) ?? FindByPath(bundle.ComposeFiles, path);
 
-    private static BundleFile? In(IReadOnlyList<BundleFile> files, string path)
+    private static BundleFile? FindByPath(IReadOnlyList<BundleFile> files, string path)
     {
         var cleaned = PathNormalizer.Clean(path);
         return files.FirstOrDefault(f => !f.IsBase64 && PathNormalizer.Clean(f.Path) == cleaned);

@@ -30,28 +30,28 @@ internal sealed class ComposeExpansionLimits
     public bool HasIncludes => _includes <= MaxIncludes;
 
     /// <returns>False if the limit is exceeded.</returns>
-    public bool SpendCharacters(int count)
+    public bool TryAddCharacters(int count)
     {
         _characters += count;
         return HasCharacters;
     }
 
     /// <returns>False if the limit is exceeded.</returns>
-    public bool SpendNodes(YamlNode node)
+    public bool TryAddNodes(YamlNode node)
     {
         _nodes += Count(node, MaxNodes - _nodes);
         return HasNodes;
     }
 
     /// <returns>False if the limit is exceeded.</returns>
-    public bool SpendIncluded(YamlNode node)
+    public bool TryAddIncludedNodes(YamlNode node)
     {
         _includedNodes += Count(node, MaxIncludedNodes - _includedNodes);
         return HasNodes;
     }
 
     /// <returns>False if the limit is exceeded.</returns>
-    public bool SpendInclude()
+    public bool TryAddInclude()
     {
         _includes++;
         return HasIncludes;

@@ -10,34 +10,34 @@ namespace Gantry.Compose;
 
 /// <summary>
 /// Lists what a client must put into a bundle besides the compose files. The client asks twice: first for variables,
-/// because paths may contain some, then with their values for files. It also calls <see cref="VariablesOfEnvFile"/> for
+/// because paths may contain some, then with their values for files. It also calls <see cref="FindEnvFileVariables"/> for
 /// every env file that it finds.
 /// </summary>
 /// <param name="Variables">Names to look up in the environment and <c>.env</c>; unset ones are left out of the bundle. Sorted.</param>
 /// <param name="Files">Env files, label files, seccomp profiles and the files of <c>extends</c>, in the order of the
-/// text. Files of <c>extends</c> have needs of their own: <see cref="OfBase"/>.</param>
-/// <param name="Includes">In the order of the text. Each has needs of its own: <see cref="OfIncluded"/>.</param>
+/// text. Files of <c>extends</c> have needs of their own: <see cref="CollectFromBase"/>.</param>
+/// <param name="Includes">In the order of the text. Each has needs of its own: <see cref="CollectFromInclude"/>.</param>
 public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables, IReadOnlyList<ReferencedFile> Files, IReadOnlyList<ReferencedInclude> Includes)
 {
     // Paths in compose files are relative to the project folder, wherever the files themselves are.
     /// <param name="texts">Cache of parsed files.</param>
-    public static ComposeFileReferences Of(IReadOnlyList<BundleFile> composeFiles, IReadOnlyDictionary<string, string> variables, ParsedYamlCache? texts = null) =>
-        Of(composeFiles, ".", variables, texts);
+    public static ComposeFileReferences Collect(IReadOnlyList<BundleFile> composeFiles, IReadOnlyDictionary<string, string> variables, ParsedYamlCache? texts = null) =>
+        Collect(composeFiles, ".", variables, texts);
 
     /// <summary>Lists the needs of a file of <c>extends</c>, whose paths are relative to its own folder.</summary>
     /// <param name="file">Its path as in <see cref="ReferencedFile"/>.</param>
-    public static ComposeFileReferences OfBase(BundleFile file, IReadOnlyDictionary<string, string> variables) =>
-        Of([file], PathNormalizer.FolderOf(PathNormalizer.Clean(file.Path)), variables) with { Includes = [] };
+    public static ComposeFileReferences CollectFromBase(BundleFile file, IReadOnlyDictionary<string, string> variables) =>
+        Collect([file], PathNormalizer.GetFolder(PathNormalizer.Clean(file.Path)), variables) with { Includes = [] };
 
     /// <summary>Lists the needs of the files of an <c>include</c>.</summary>
     /// <param name="variables">Includes those of the include's own env files: <see cref="IncludedFileVariableResolver"/>.</param>
-    public static ComposeFileReferences OfIncluded(ReferencedInclude include, IReadOnlyList<BundleFile> files, IReadOnlyDictionary<string, string> variables) =>
-        Of(files, include.Folder, variables);
+    public static ComposeFileReferences CollectFromInclude(ReferencedInclude include, IReadOnlyList<BundleFile> files, IReadOnlyDictionary<string, string> variables) =>
+        Collect(files, include.Folder, variables);
 
     /// <summary>Lists the external variables that an env file uses: in its values, and as names without a value. Sorted.</summary>
-    public static IReadOnlyCollection<string> VariablesOfEnvFile(string text) => DotenvParser.VariableNames(text);
+    public static IReadOnlyCollection<string> FindEnvFileVariables(string text) => DotenvParser.FindVariableNames(text);
 
-    private static ComposeFileReferences Of(IReadOnlyList<BundleFile> composeFiles, string folder, IReadOnlyDictionary<string, string> variables, ParsedYamlCache? texts = null)
+    private static ComposeFileReferences Collect(IReadOnlyList<BundleFile> composeFiles, string folder, IReadOnlyDictionary<string, string> variables, ParsedYamlCache? texts = null)
     {
         texts ??= new ParsedYamlCache();
         var names = new SortedSet<string>(StringComparer.Ordinal);
@@ -53,8 +53,8 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
                 ReferencedVariableFinder.Collect(document, names);
                 if (document is not YamlNode.Mapping map)
                     continue;
-                files.AddRange(FilesOf(map, folder, variables, log));
-                includes.AddRange(IncludesOf(map, folder, variables, log));
+                files.AddRange(FindFiles(map, folder, variables, log));
+                includes.AddRange(FindIncludes(map, folder, variables, log));
             }
 
             // A bind mount may start with ~ after its variables are replaced.
@@ -65,7 +65,7 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
         return new ComposeFileReferences(names, [.. files.DistinctBy(f => f.Path)], includes);
     }
 
-    private static IEnumerable<ReferencedInclude> IncludesOf(YamlNode.Mapping document, string folder, IReadOnlyDictionary<string, string> variables, ComposeProblemCollector log)
+    private static IEnumerable<ReferencedInclude> FindIncludes(YamlNode.Mapping document, string folder, IReadOnlyDictionary<string, string> variables, ComposeProblemCollector log)
     {
         if (document["include"] is not { } written || ListNormalizer.ToIncludes(new YamlValue(new InterpolationStage(variables, log).Expand(written), "", log)) is not YamlNode.Sequence items)
             yield break;
@@ -74,11 +74,11 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
             var draft = new IncludeDeclaration();
             ExtendsAndIncludeMapper.Include.Read(new YamlValue(item, "", log), draft);
             if (draft.Paths.Count > 0 && !draft.Paths.Any(RemoteComposePathDetector.Is))
-                yield return ReferencedInclude.Of(draft, folder);
+                yield return ReferencedInclude.FromDeclaration(draft, folder);
         }
     }
 
-    private static IEnumerable<ReferencedFile> FilesOf(YamlNode.Mapping document, string folder, IReadOnlyDictionary<string, string> variables, ComposeProblemCollector log)
+    private static IEnumerable<ReferencedFile> FindFiles(YamlNode.Mapping document, string folder, IReadOnlyDictionary<string, string> variables, ComposeProblemCollector log)
     {
         if (document["services"] is not YamlNode.Mapping services)
             return [];
@@ -86,13 +86,13 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
         return services.Entries
             .Select(e => e.Value)
             .OfType<YamlNode.Mapping>()
-            .SelectMany(s => EnvFilesOf(s, interpolation, log).Concat(LabelFilesOf(s, interpolation, log)).Concat(BaseOf(s, interpolation)))
+            .SelectMany(s => FindEnvFiles(s, interpolation, log).Concat(FindLabelFiles(s, interpolation, log)).Concat(FindBaseFile(s, interpolation)))
             .Where(f => !RemoteComposePathDetector.Is(f.Path))
-            .Select(f => f with { Path = PathNormalizer.Joined(folder, f.Path) })
-            .Concat(services.Entries.Select(e => e.Value).OfType<YamlNode.Mapping>().SelectMany(s => ProfilesOf(s, interpolation)));
+            .Select(f => f with { Path = PathNormalizer.Join(folder, f.Path) })
+            .Concat(services.Entries.Select(e => e.Value).OfType<YamlNode.Mapping>().SelectMany(s => FindProfiles(s, interpolation)));
     }
 
-    private static IEnumerable<ReferencedFile> EnvFilesOf(YamlNode.Mapping service, InterpolationStage interpolation, ComposeProblemCollector log)
+    private static IEnumerable<ReferencedFile> FindEnvFiles(YamlNode.Mapping service, InterpolationStage interpolation, ComposeProblemCollector log)
     {
         if (service["env_file"] is not { } written || ListNormalizer.ToPaths(new YamlValue(interpolation.Expand(written), "", log)) is not YamlNode.Sequence files)
             yield break;
@@ -103,17 +103,17 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
         }
     }
 
-    private static IEnumerable<ReferencedFile> LabelFilesOf(YamlNode.Mapping service, InterpolationStage interpolation, ComposeProblemCollector log) =>
+    private static IEnumerable<ReferencedFile> FindLabelFiles(YamlNode.Mapping service, InterpolationStage interpolation, ComposeProblemCollector log) =>
         service["label_file"] is { } written && ListNormalizer.ToList(new YamlValue(interpolation.Expand(written), "", log)) is YamlNode.Sequence files
             ? files.Items.OfType<YamlNode.Scalar>().Where(f => f.Text.Length > 0).Select(f => new ReferencedFile(f.Text, true, ReferencedFileKind.LabelFile))
             : [];
 
-    private static IEnumerable<ReferencedFile> ProfilesOf(YamlNode.Mapping service, InterpolationStage interpolation) =>
+    private static IEnumerable<ReferencedFile> FindProfiles(YamlNode.Mapping service, InterpolationStage interpolation) =>
         service["security_opt"] is { } written && interpolation.Expand(written) is YamlNode.Sequence options
-            ? options.Items.OfType<YamlNode.Scalar>().Select(o => SecurityOptionMapper.ProfileOf(o.Text)).OfType<string>().Select(p => new ReferencedFile(p, true, ReferencedFileKind.SeccompProfile))
+            ? options.Items.OfType<YamlNode.Scalar>().Select(o => SecurityOptionMapper.GetProfilePath(o.Text)).OfType<string>().Select(p => new ReferencedFile(p, true, ReferencedFileKind.SeccompProfile))
             : [];
 
-    private static IEnumerable<ReferencedFile> BaseOf(YamlNode.Mapping service, InterpolationStage interpolation)
+    private static IEnumerable<ReferencedFile> FindBaseFile(YamlNode.Mapping service, InterpolationStage interpolation)
     {
         if (service["extends"] is YamlNode.Mapping extends && extends["file"] is { } file && interpolation.Expand(file) is YamlNode.Scalar { Text.Length: > 0 } path)
             yield return new ReferencedFile(path.Text, true, ReferencedFileKind.Compose);
@@ -146,17 +146,17 @@ public enum ReferencedFileKind
 public sealed record ReferencedInclude(IReadOnlyList<string> Paths, string Folder, IReadOnlyList<ReferencedFile> EnvFiles)
 {
     /// <param name="from">The folder to which the including file's paths are relative.</param>
-    internal static ReferencedInclude Of(IncludeDeclaration draft, string from)
+    internal static ReferencedInclude FromDeclaration(IncludeDeclaration draft, string from)
     {
-        var paths = draft.Paths.Select(p => Seen(from, p)).ToList();
-        var folder = draft.ProjectDirectory is { } given ? Seen(from, given) : PathNormalizer.FolderOf(paths[0]);
+        var paths = draft.Paths.Select(p => ResolvePath(from, p)).ToList();
+        var folder = draft.ProjectDirectory is { } given ? ResolvePath(from, given) : PathNormalizer.GetFolder(paths[0]);
         if (folder.Length == 0)
             folder = ".";
         IReadOnlyList<ReferencedFile> envFiles = draft.EnvFiles.Count > 0
-            ? [.. draft.EnvFiles.Where(f => f is not "/dev/null").Select(f => new ReferencedFile(Seen(from, f), true, ReferencedFileKind.EnvFile))]
+            ? [.. draft.EnvFiles.Where(f => f is not "/dev/null").Select(f => new ReferencedFile(ResolvePath(from, f), true, ReferencedFileKind.EnvFile))]
             : [new ReferencedFile(PathNormalizer.Clean($"{folder}/.env"), false, ReferencedFileKind.EnvFile)];
         return new ReferencedInclude(paths, folder, envFiles);
     }
 
-    private static string Seen(string from, string path) => RemoteComposePathDetector.Is(path) ? path : PathNormalizer.Clean(PathNormalizer.Joined(from, path));
+    private static string ResolvePath(string from, string path) => RemoteComposePathDetector.Is(path) ? path : PathNormalizer.Clean(PathNormalizer.Join(from, path));
 }

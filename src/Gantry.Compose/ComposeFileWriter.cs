@@ -17,23 +17,23 @@ public static class ComposeFileWriter
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    public static string Write(StackSpec stack, ComposeOutputFormat format) => Write(ComposeDocumentBuilder.Of(stack), format);
+    public static string Write(StackSpec stack, ComposeOutputFormat format) => Write(ComposeDocumentBuilder.Build(stack), format);
 
     /// <summary>The networks that services use, by their keys in the written file. Sorted.</summary>
-    public static IReadOnlyList<string> Networks(StackSpec stack) =>
-        [.. stack.Networks.Select(n => ComposeDocumentBuilder.NetworkKey(n.Name, stack)).Order(StringComparer.Ordinal)];
+    public static IReadOnlyList<string> GetNetworkKeys(StackSpec stack) =>
+        [.. stack.Networks.Select(n => ComposeDocumentBuilder.GetNetworkKey(n.Name, stack)).Order(StringComparer.Ordinal)];
 
     /// <summary>The volumes that services use, by their keys in the written file. Sorted.</summary>
-    public static IReadOnlyList<string> Volumes(StackSpec stack) =>
-        [.. stack.Volumes.Select(v => ComposeDocumentBuilder.VolumeKey(v.Name, stack)).Order(StringComparer.Ordinal)];
+    public static IReadOnlyList<string> GetVolumeKeys(StackSpec stack) =>
+        [.. stack.Volumes.Select(v => ComposeDocumentBuilder.GetVolumeKey(v.Name, stack)).Order(StringComparer.Ordinal)];
 
     internal static string Write(JsonObject tree, ComposeOutputFormat format)
     {
-        var sorted = Sorted(tree);
-        return format is ComposeOutputFormat.Json ? Json(sorted) : YamlEmitter.Write(sorted);
+        var sorted = SortKeys(tree);
+        return format is ComposeOutputFormat.Json ? FormatJson(sorted) : YamlEmitter.Write(sorted);
     }
 
-    private static string Json(JsonObject tree)
+    private static string FormatJson(JsonObject tree)
     {
         using var buffer = new MemoryStream();
         using (var writer = new Utf8JsonWriter(buffer, Indented))
@@ -41,14 +41,14 @@ public static class ComposeFileWriter
         return System.Text.Encoding.UTF8.GetString(buffer.ToArray()) + "\n";
     }
 
-    private static JsonObject Sorted(JsonObject map) => new(map
+    private static JsonObject SortKeys(JsonObject map) => new(map
         .OrderBy(m => m.Key, StringComparer.Ordinal)
-        .Select(m => KeyValuePair.Create(m.Key, Sorted(m.Value))));
+        .Select(m => KeyValuePair.Create(m.Key, SortKeys(m.Value))));
 
-    private static JsonNode? Sorted(JsonNode? node) => node switch
+    private static JsonNode? SortKeys(JsonNode? node) => node switch
     {
-        JsonObject map => Sorted(map),
-        JsonArray list => new JsonArray([.. list.Select(Sorted)]),
+        JsonObject map => SortKeys(map),
+        JsonArray list => new JsonArray([.. list.Select(SortKeys)]),
         _ => node?.DeepClone(),
     };
 }

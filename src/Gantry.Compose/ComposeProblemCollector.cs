@@ -19,36 +19,36 @@ internal sealed class ComposeProblemCollector
     public bool IsFull => _problems.Count >= MaxProblems;
 
     /// <summary>Sorted by file and line.</summary>
-    public IReadOnlyList<ComposeProblem> InOrder(IReadOnlyList<string> fileOrder) =>
+    public IReadOnlyList<ComposeProblem> ToSortedList(IReadOnlyList<string> fileOrder) =>
     [
         .. _problems
-            .OrderBy(p => Rank(fileOrder, p.File))
+            .OrderBy(p => GetFileIndex(fileOrder, p.File))
             .ThenBy(p => p.File, StringComparer.Ordinal)
             .ThenBy(p => p.Line)
             .ThenBy(p => p.Column)
             .ThenBy(p => p.Message, StringComparer.Ordinal),
     ];
 
-    public void Error(SourcePosition at, string code, string message, string? hint = null) =>
+    public void AddError(SourcePosition at, string code, string message, string? hint = null) =>
         Add(ProblemSeverity.Error, at, code, message, hint);
 
     /// <summary>Adds the problems of another file.</summary>
-    public void Errors(IEnumerable<ComposeProblem> found)
+    public void AddErrors(IEnumerable<ComposeProblem> found)
     {
         foreach (var problem in found)
-            Error(new SourcePosition(problem.File, problem.Line, problem.Column), problem.Code, problem.Message, problem.Hint);
+            AddError(new SourcePosition(problem.File, problem.Line, problem.Column), problem.Code, problem.Message, problem.Hint);
     }
 
     public void Warn(SourcePosition at, string code, string message, string? hint = null) =>
         Add(ProblemSeverity.Warning, at, code, message, hint);
 
-    public void Note(SourcePosition at, string code, string message, string? hint = null) =>
+    public void AddNotice(SourcePosition at, string code, string message, string? hint = null) =>
         Add(ProblemSeverity.Notice, at, code, message, hint);
 
     /// <summary>Reports an error after which this place is no longer checked, because further errors would only be consequences.</summary>
-    public void Broken(SourcePosition at, string code, string message, string? hint = null)
+    public void AddFatalError(SourcePosition at, string code, string message, string? hint = null)
     {
-        Error(at, code, message, hint);
+        AddError(at, code, message, hint);
         _broken.Add(at);
     }
 
@@ -71,7 +71,7 @@ internal sealed class ComposeProblemCollector
             _problems.Add(new ComposeProblem(severity, code, message, at.File, at.Line, at.Column, hint));
     }
 
-    private static int Rank(IReadOnlyList<string> files, string file)
+    private static int GetFileIndex(IReadOnlyList<string> files, string file)
     {
         for (var i = 0; i < files.Count; i++)
         {

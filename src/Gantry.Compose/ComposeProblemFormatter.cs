@@ -36,13 +36,13 @@ public static class ComposeProblemFormatter
     }
 
     /// <summary>Formats a problem on one line and without its severity, which the caller shows.</summary>
-    public static string Plain(ComposeProblem problem) =>
+    public static string FormatSingleLine(ComposeProblem problem) =>
         $"{problem.File}:{problem.Line}:{problem.Column}: {problem.Message}{(problem.Hint is null ? "" : " " + problem.Hint)}";
 
     /// <summary>Returns the line of a problem without control characters; null if the bundle does not have it.</summary>
-    public static string? LineOf(ComposeProblem problem, Bundle bundle) =>
+    public static string? GetSourceLine(ComposeProblem problem, Bundle bundle) =>
         bundle.ComposeFiles.Concat(bundle.Files).FirstOrDefault(f => f.Path == problem.File)?.Content.Split('\n').ElementAtOrDefault(problem.Line - 1) is { } line
-            ? Printable(line.TrimEnd('\r'))
+            ? ReplaceControlCharacters(line.TrimEnd('\r'))
             : null;
 
     private static void AppendQuote(StringBuilder text, ComposeProblem problem, string line)
@@ -54,9 +54,9 @@ public static class ComposeProblemFormatter
 
         // Keep tabs before the caret, so that both lines have the same width; other control characters could move the cursor.
         var gap = string.Concat(line.AsSpan(from, column - from).ToArray().Select(c => c is '\t' ? '\t' : ' '));
-        text.Append("  ").Append(number).Append(" | ").Append(Printable(shown)).Append('\n');
+        text.Append("  ").Append(number).Append(" | ").Append(ReplaceControlCharacters(shown)).Append('\n');
         text.Append("  ").Append(' ', number.Length).Append(" | ").Append(gap).Append("^\n");
     }
 
-    private static string Printable(string line) => string.Concat(line.Select(c => char.IsControl(c) && c is not '\t' ? '?' : c));
+    private static string ReplaceControlCharacters(string line) => string.Concat(line.Select(c => char.IsControl(c) && c is not '\t' ? '?' : c));
 }

@@ -20,7 +20,7 @@ internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector
 
     /// <summary>Runs the stages up to the merged document, which includes the stack's name.</summary>
     public YamlNode.Mapping? RunToModel(string? stackName, bool interpolates) =>
-        Merge(stackName, interpolates, out var name)?.With("name", new SourcePosition("", 1, 1), YamlNode.TextAt(new SourcePosition("", 1, 1), name));
+        Merge(stackName, interpolates, out var name)?.With("name", new SourcePosition("", 1, 1), YamlNode.CreateText(new SourcePosition("", 1, 1), name));
 
     private YamlNode.Mapping? Merge(string? stackName, bool interpolates, out string name)
     {
@@ -28,7 +28,7 @@ internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector
         if (Parse() is not { } documents)
             return null;
 
-        name = StackName(stackName, documents);
+        name = ResolveStackName(stackName, documents);
         var variables = new Dictionary<string, string>(bundle.Variables, StringComparer.Ordinal) { [ProjectNameVariable] = name };
         return new ComposeProjectMerger(bundle, interpolates, log).Read(documents, new ComposeReadSettings(".", variables, new Dictionary<string, string>(), [], IsIncluded: false));
     }
@@ -51,15 +51,15 @@ internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector
         if (documents.Count > 0 || !isWhole)
             return isWhole ? documents : null;
         var at = new SourcePosition(bundle.ComposeFiles.Count > 0 ? bundle.ComposeFiles[0].Path : "", 1, 1);
-        log.Error(at, "empty_file", "The compose file is empty.", "Add `services:` with at least one service.");
+        log.AddError(at, "empty_file", "The compose file is empty.", "Add `services:` with at least one service.");
         return null;
     }
 
-    private string StackName(string? given, List<YamlNode.Mapping> documents)
+    private string ResolveStackName(string? given, List<YamlNode.Mapping> documents)
     {
         var written = documents.Select(d => d.Find("name")).LastOrDefault(e => e is { Value: YamlNode.Scalar { Kind: not ScalarKind.Null } });
         if (written is { Value: not YamlNode.Scalar { Kind: ScalarKind.Text } })
-            new YamlValue(written.Value, "name", log).Mismatch("text");
+            new YamlValue(written.Value, "name", log).ReportTypeMismatch("text");
 
         var (name, at) = (given, new SourcePosition(bundle.ComposeFiles[0].Path, 1, 1));
         if (name is null && written?.Value is YamlNode.Scalar scalar)
@@ -71,9 +71,9 @@ internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector
 
         name ??= ResourceNameValidator.FromFolder(bundle.ProjectDirectory?.TrimEnd('/').Split('/')[^1] ?? "");
         if (name.Length == 0)
-            log.Error(at, "no_stack_name", "The stack has no name.", "Pass a name on the command line, or set `name:` in the file.");
+            log.AddError(at, "no_stack_name", "The stack has no name.", "Pass a name on the command line, or set `name:` in the file.");
         else if (!ResourceNameValidator.IsStackName(name))
-            log.Error(at, "bad_name", $"{ComposeProblemCollector.Quote(name)} is not a valid stack name: use up to 63 lower-case letters, digits, _ and -, starting with a letter or digit.");
+            log.AddError(at, "bad_name", $"{ComposeProblemCollector.Quote(name)} is not a valid stack name: use up to 63 lower-case letters, digits, _ and -, starting with a letter or digit.");
         return name;
     }
 }

@@ -11,7 +11,7 @@ public static class ComposeReader
     {
         var log = new ComposeProblemCollector();
         var stack = new ComposeReadPipeline(bundle, log, texts).Run(stackName);
-        var problems = log.InOrder([.. bundle.ComposeFiles.Select(f => f.Path)]);
+        var problems = log.ToSortedList([.. bundle.ComposeFiles.Select(f => f.Path)]);
         return stack is null || log.HasErrors ? new ComposeReadResult.ValidationFailure(problems) : new ComposeReadResult.ValidStack(stack, problems);
     }
 }

@@ -20,10 +20,10 @@ internal sealed class ExtendsFileLoader(Bundle bundle, InterpolationStage interp
             return known;
         var file = bundle.FindCompose(path);
         if (RemoteComposePathDetector.Is(path))
-            reference.Error("remote_file", $"{reference.Path} refers to {ComposeProblemCollector.Quote(path)}, but Gantry does not download files.", "Download the file and use its local path.");
+            reference.ReportError("remote_file", $"{reference.Path} refers to {ComposeProblemCollector.Quote(path)}, but Gantry does not download files.", "Download the file and use its local path.");
         else if (file is null)
-            reference.Error("file_missing", $"File {ComposeProblemCollector.Quote(path)} not found (referenced in {reference.Path}).", "Create the file, or correct its path in `file:`.");
-        return _read[path] = file is null ? null : Read(file, PathNormalizer.FolderOf(path));
+            reference.ReportError("file_missing", $"File {ComposeProblemCollector.Quote(path)} not found (referenced in {reference.Path}).", "Create the file, or correct its path in `file:`.");
+        return _read[path] = file is null ? null : Read(file, PathNormalizer.GetFolder(path));
     }
 
     private YamlNode.Mapping? Read(BundleFile file, string folder)
@@ -34,7 +34,7 @@ internal sealed class ExtendsFileLoader(Bundle bundle, InterpolationStage interp
             var whole = RelativePathRewriter.FromProject(longForms.Apply((YamlNode.Mapping)interpolation.Expand(document)), folder);
 
             // Tags in a service that extends another one apply to that one, so they are kept until both are merged.
-            merged = merged is null ? whole : merge.Merge(merge.Alone(merged), whole);
+            merged = merged is null ? whole : merge.Merge(merge.NormalizeDocument(merged), whole);
         }
 
         return merged;

@@ -34,33 +34,33 @@ public sealed class MergedComposeProject
     {
         var log = new ComposeProblemCollector();
         var merged = new ComposeReadPipeline(bundle, log).RunToModel(stackName, interpolates);
-        problems = log.InOrder([.. bundle.ComposeFiles.Select(f => f.Path)]);
+        problems = log.ToSortedList([.. bundle.ComposeFiles.Select(f => f.Path)]);
         return merged is null || log.HasErrors ? null : new MergedComposeProject(merged);
     }
 
     /// <summary>Writes it as a compose file with sorted keys. Relative paths stay relative to the project folder.</summary>
-    public string Write(ComposeOutputFormat format) => ComposeFileWriter.Write((JsonObject)Tree(_root), format);
+    public string Write(ComposeOutputFormat format) => ComposeFileWriter.Write((JsonObject)ToJsonNode(_root), format);
 
-    private static JsonNode Tree(YamlNode node) => node switch
+    private static JsonNode ToJsonNode(YamlNode node) => node switch
     {
-        YamlNode.Mapping map => new JsonObject(map.Entries.Select(e => KeyValuePair.Create(e.Key, e.Value.IsNull ? null : (JsonNode?)Tree(e.Value)))),
-        YamlNode.Sequence list => new JsonArray([.. list.Items.Select(i => i.IsNull ? null : Tree(i))]),
-        YamlNode.Scalar scalar => Scalar(scalar),
+        YamlNode.Mapping map => new JsonObject(map.Entries.Select(e => KeyValuePair.Create(e.Key, e.Value.IsNull ? null : (JsonNode?)ToJsonNode(e.Value)))),
+        YamlNode.Sequence list => new JsonArray([.. list.Items.Select(i => i.IsNull ? null : ToJsonNode(i))]),
+        YamlNode.Scalar scalar => ToJsonValue(scalar),
         _ => throw new ArgumentOutOfRangeException(nameof(node)),
     };
 
     // A number that would change when written stays text: 0755, 1_000, 1e3.
-    private static JsonValue Scalar(YamlNode.Scalar scalar)
+    private static JsonValue ToJsonValue(YamlNode.Scalar scalar)
     {
         if (scalar.Kind is ScalarKind.Bool)
             return JsonValue.Create(char.ToLowerInvariant(scalar.Text[0]) is 't');
         var isNumber = scalar.Kind is ScalarKind.Integer or ScalarKind.Float;
-        return isNumber && decimal.TryParse(scalar.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && Written(number) == scalar.Text
+        return isNumber && decimal.TryParse(scalar.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && FormatNumber(number) == scalar.Text
             ? JsonValue.Create(number)
             : JsonValue.Create(scalar.Text);
     }
 
-    private static string Written(decimal number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string FormatNumber(decimal number) => number.ToString(CultureInfo.InvariantCulture);
 }
 
 /// <summary>The format in which a compose file is written.</summary>

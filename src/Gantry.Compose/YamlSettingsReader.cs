@@ -15,28 +15,28 @@ public static class YamlSettingsReader
         foreach (var document in YamlParser.Read(path, text, log) ?? [])
         {
             if (document is YamlNode.Mapping map)
-                Take(map, names, values, log);
+                ReadEntries(map, names, values, log);
             else if (!document.IsNull)
-                log.Error(document.Position, "bad_type", $"This file is {document.KindName}, not a mapping of names to values.");
+                log.AddError(document.Position, "bad_type", $"This file is {document.KindName}, not a mapping of names to values.");
         }
 
-        problems = log.InOrder([path]);
+        problems = log.ToSortedList([path]);
         return values;
     }
 
-    private static void Take(YamlNode.Mapping map, IReadOnlyCollection<string> names, Dictionary<string, string> values, ComposeProblemCollector log)
+    private static void ReadEntries(YamlNode.Mapping map, IReadOnlyCollection<string> names, Dictionary<string, string> values, ComposeProblemCollector log)
     {
         foreach (var entry in map.Entries)
         {
             if (!names.Contains(entry.Key))
-                log.Error(entry.KeyPosition, "unknown_key", $"Unknown setting {ComposeProblemCollector.Quote(entry.Key)}.", Advice(entry.Key, names));
+                log.AddError(entry.KeyPosition, "unknown_key", $"Unknown setting {ComposeProblemCollector.Quote(entry.Key)}.", SuggestKey(entry.Key, names));
             else if (entry.Value is not YamlNode.Scalar { IsNull: false } value)
-                log.Error(entry.Value.Position, "bad_type", $"{entry.Key} must be a single value, but it is {entry.Value.KindName}.");
+                log.AddError(entry.Value.Position, "bad_type", $"{entry.Key} must be a single value, but it is {entry.Value.KindName}.");
             else
                 values[entry.Key] = value.Text;
         }
     }
 
-    private static string Advice(string key, IReadOnlyCollection<string> names) =>
-        SpellingAdvisor.Nearest(key, names) is { } near ? $"Did you mean {near}?" : $"Settings: {string.Join(", ", names)}.";
+    private static string SuggestKey(string key, IReadOnlyCollection<string> names) =>
+        SpellingAdvisor.FindNearest(key, names) is { } near ? $"Did you mean {near}?" : $"Settings: {string.Join(", ", names)}.";
 }

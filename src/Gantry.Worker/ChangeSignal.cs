@@ -5,12 +5,12 @@ namespace Gantry.Worker;
 /// </summary>
 internal sealed class ChangeSignal
 {
-    private TaskCompletionSource _next = NewSource();
+    private TaskCompletionSource _next = CreateSource();
 
     /// <summary>Completes at the next change. Read it before looking at the state, so that no change is missed.</summary>
     public Task Next => Volatile.Read(ref _next).Task;
 
-    public void Raise() => Interlocked.Exchange(ref _next, NewSource()).TrySetResult();
+    public void Raise() => Interlocked.Exchange(ref _next, CreateSource()).TrySetResult();
 
-    private static TaskCompletionSource NewSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

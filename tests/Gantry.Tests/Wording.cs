@@ -17,7 +17,7 @@ internal static class Wording
     public static void Check(string? actual, string part = "")
     {
         Assert.NotNull(actual);
-        var (file, start) = (GoldenFile(), $"{OneLine(KeyOf(part))} => ");
+        var (file, start) = (GoldenFile(), $"{OneLine(GetKey(part))} => ");
         var line = start + OneLine(actual);
         lock (Turn)
         {
@@ -33,15 +33,15 @@ internal static class Wording
     }
 
     // Not the display name: xunit cuts off the ends of long arguments, where cases differ. Only plain arguments are short and stable.
-    private static string KeyOf(string part)
+    private static string GetKey(string part)
     {
         var test = Assert.IsType<IXunitTest>(TestContext.Current.Test, exactMatch: false);
-        var arguments = string.Join(", ", test.TestMethodArguments.Where(a => a is null or IConvertible).Select(a => EndOf(a?.ToString() ?? "null")));
+        var arguments = string.Join(", ", test.TestMethodArguments.Where(a => a is null or IConvertible).Select(a => GetEnd(a?.ToString() ?? "null")));
         var name = $"{test.TestCase.TestClassSimpleName}.{test.TestCase.TestMethodName}";
         return name + (arguments.Length == 0 ? "" : $"({arguments})") + (part.Length == 0 ? "" : $" {part}");
     }
 
-    private static string EndOf(string argument) => argument.Length > LongestArgument ? $"…{argument[^LongestArgument..]}" : argument;
+    private static string GetEnd(string argument) => argument.Length > LongestArgument ? $"…{argument[^LongestArgument..]}" : argument;
 
     private static string OneLine(string text) =>
         text.Replace("\\", @"\\", StringComparison.Ordinal).Replace("\r", @"\r", StringComparison.Ordinal).Replace("\n", @"\n", StringComparison.Ordinal);

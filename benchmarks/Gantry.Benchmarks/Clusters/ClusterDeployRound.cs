@@ -42,7 +42,7 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
 
     private async Task<TimeSpan> SwarmAsync(string name, int replicas, CancellationToken ct)
     {
-        var took = await TimeAsync(Swarm.LabelOf(name), replicas, () => swarm.CreateAsync(name, MachineRegistries.Image, replicas, ct), ct);
+        var took = await TimeAsync(Swarm.GetLabel(name), replicas, () => swarm.CreateAsync(name, MachineRegistries.Image, replicas, ct), ct);
         await swarm.RemoveAsync(name, ct);
         return took;
     }
@@ -51,7 +51,7 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
     private async Task<TimeSpan> TimeAsync(string label, int replicas, Func<Task> ask, CancellationToken ct)
     {
         // Both spread evenly, and so does the floor.
-        var events = cluster.Lab.Machines.Select(m => StartEvents.Of(m.Engine.Engine, label, replicas / cluster.Lab.Machines.Count, time)).ToList();
+        var events = cluster.Lab.Machines.Select(m => StartEvents.Listen(m.Engine.Engine, label, replicas / cluster.Lab.Machines.Count, time)).ToList();
         try
         {
             var begin = time.GetTimestamp();

@@ -79,7 +79,7 @@ internal static class DatabaseRestartSpeed
 
     private static bool CanConnect()
     {
-        if (EndpointWatch.AddressesOf("db") is not [var address, ..])
+        if (EndpointWatch.GetAddresses("db") is not [var address, ..])
             return false;
 
         // The address of a stopped container does not answer, and the next attempt must not wait for that.

@@ -86,7 +86,7 @@ internal static class EndpointSpeed
             var client = machine.Engine.Running().Single(c => c.Slot.StartsWith($"{Stack}_client", StringComparison.Ordinal));
             var inContainer = $"/proc/{await machine.Engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", client.Name)}/ns/net";
             var ingress = machine == cluster.ServerMachine ? new IPEndPoint(IPAddress.Loopback, cluster.Server.Ingress.Port) : new IPEndPoint(IPAddress.Parse(machine.Address), 80);
-            watches.Add(new EndpointWatch(inContainer, () => EndpointWatch.AddressesOf("tasks.web").Count > 1, time));
+            watches.Add(new EndpointWatch(inContainer, () => EndpointWatch.GetAddresses("tasks.web").Count > 1, time));
             watches.Add(new EndpointWatch(inContainer, () => IsSecond(EndpointWatch.AskHostname(virtualAddress, Host)), time));
             watches.Add(new EndpointWatch($"/run/netns/{machine.Network.Name}", () => IsSecond(EndpointWatch.AskHostname(ingress, Host)), time));
         }
@@ -107,7 +107,7 @@ internal static class EndpointSpeed
     private static async Task<List<double>> AddAsync(LabCluster cluster, List<EndpointWatch> watches, TimeProvider time, CancellationToken ct)
     {
         watches.ForEach(w => w.Begin());
-        var events = cluster.Lab.Machines.Select(m => StartEvents.Of(m.Engine.Engine, $"{GantryObjectLabels.Stack}={Stack}", 1, time)).ToList();
+        var events = cluster.Lab.Machines.Select(m => StartEvents.Listen(m.Engine.Engine, $"{GantryObjectLabels.Stack}={Stack}", 1, time)).ToList();
         try
         {
             await cluster.Server.Api.ScaleAsync($"{Stack}_web", 2, ct);

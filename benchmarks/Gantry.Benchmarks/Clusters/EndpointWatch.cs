@@ -54,7 +54,7 @@ internal sealed class EndpointWatch : IDisposable
     }
 
     /// <returns>The addresses of a name, in the order of the answer. Asked as a container asks.</returns>
-    public static IReadOnlyList<IPAddress> AddressesOf(string name)
+    public static IReadOnlyList<IPAddress> GetAddresses(string name)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { ReceiveTimeout = 1000 };
         socket.Connect(new IPEndPoint(IPAddress.Parse("127.0.0.11"), 53));

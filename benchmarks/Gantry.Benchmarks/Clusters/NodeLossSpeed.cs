@@ -66,7 +66,7 @@ internal static class NodeLossSpeed
 
         var begin = time.GetTimestamp();
         await victim.Machine.PowerOffAsync(ct);
-        var replaced = ReplacedAsync();
+        var replaced = WaitForReplacementAsync();
         while (await cluster.NodesAsync(ct) is { } nodes && nodes[victim.Machine.Name] == NodeState.Ready)
             await Task.Delay(PollInterval, time, ct);
         var suspected = time.GetTimestamp();
@@ -86,7 +86,7 @@ internal static class NodeLossSpeed
             await UntilAsync(() => cluster.Running().Count == 0);
         }
 
-        async Task<TimeSpan> ReplacedAsync()
+        async Task<TimeSpan> WaitForReplacementAsync()
         {
             await UntilAsync(() =>
             {

@@ -28,14 +28,14 @@ internal static class PlainWireGuard
         // As Gantry: the kernel's WireGuard where there is one. Answers keep the containers' addresses, so nothing is masqueraded.
         await machine.Network.RunAsync(ct, "bash", "-ec", $"""
             ip link add {device} type wireguard 2>/dev/null || wireguard-go {device}
-            wg set {device} listen-port {Port} private-key <(echo {key}) peer $(echo {peerKey} | wg pubkey) endpoint {peer.Address}:{Port} allowed-ips {RangeOf(peer)}
+            wg set {device} listen-port {Port} private-key <(echo {key}) peer $(echo {peerKey} | wg pubkey) endpoint {peer.Address}:{Port} allowed-ips {GetRange(peer)}
             ip link set {device} mtu 1420 up
-            ip route add {RangeOf(peer)} dev {device}
+            ip route add {GetRange(peer)} dev {device}
             iptables -w -I DOCKER-USER -i {device} -j ACCEPT
             """);
-        await machine.Engine.DockerAsync(ct, "network", "create", "--subnet", RangeOf(machine), "--opt", "com.docker.network.bridge.enable_ip_masquerade=false", Container);
+        await machine.Engine.DockerAsync(ct, "network", "create", "--subnet", GetRange(machine), "--opt", "com.docker.network.bridge.enable_ip_masquerade=false", Container);
         await machine.Engine.DockerAsync(ct, "run", "--detach", "--network", Container, "--ip", AddressOn(machine), "--name", Container, "busybox:1.36", "sleep", "100000");
     }
 
-    private static string RangeOf(LabMachine machine) => string.Create(CultureInfo.InvariantCulture, $"10.96.{machine.Number}.0/24");
+    private static string GetRange(LabMachine machine) => string.Create(CultureInfo.InvariantCulture, $"10.96.{machine.Number}.0/24");
 }

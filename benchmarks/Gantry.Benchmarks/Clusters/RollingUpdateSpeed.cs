@@ -51,8 +51,8 @@ internal static class RollingUpdateSpeed
 
         async Task<TimeSpan> SwarmAsync(string service)
         {
-            await TimeAsync(Swarm.LabelOf(service), () => swarm.CreateAsync(service, MachineRegistries.Image, Replicas, ct, Parallelism));
-            var took = await TimeAsync(Swarm.LabelOf(service), () => swarm.ReplaceAsync(service, ct));
+            await TimeAsync(Swarm.GetLabel(service), () => swarm.CreateAsync(service, MachineRegistries.Image, Replicas, ct, Parallelism));
+            var took = await TimeAsync(Swarm.GetLabel(service), () => swarm.ReplaceAsync(service, ct));
             await swarm.RemoveAsync(service, ct);
             return took;
         }
@@ -60,7 +60,7 @@ internal static class RollingUpdateSpeed
         // Both spread evenly, and keep to it.
         async Task<TimeSpan> TimeAsync(string label, Func<Task> ask)
         {
-            var events = cluster.Lab.Machines.Select(m => StartEvents.Of(m.Engine.Engine, label, Replicas / Engines, run.Time)).ToList();
+            var events = cluster.Lab.Machines.Select(m => StartEvents.Listen(m.Engine.Engine, label, Replicas / Engines, run.Time)).ToList();
             try
             {
                 var begin = run.Time.GetTimestamp();

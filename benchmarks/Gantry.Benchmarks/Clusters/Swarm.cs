@@ -40,7 +40,7 @@ internal sealed class Swarm : IDisposable
     }
 
     /// <summary>The label of a service's containers.</summary>
-    public static string LabelOf(string service) => $"com.docker.swarm.service.name={service}";
+    public static string GetLabel(string service) => $"com.docker.swarm.service.name={service}";
 
     /// <summary>The same process as <see cref="Servers.Sleeper"/>.</summary>
     /// <param name="parallelism">How many an update replaces at a time.</param>
@@ -73,7 +73,7 @@ internal sealed class Swarm : IDisposable
         using (var answer = await _http.DeleteAsync(new Uri($"services/{service}", UriKind.Relative), ct))
             answer.EnsureSuccessStatusCode();
         foreach (var machine in _machines)
-            await GoneAsync(machine, ct, "ps", "-aq", "--filter", $"label={LabelOf(service)}");
+            await GoneAsync(machine, ct, "ps", "-aq", "--filter", $"label={GetLabel(service)}");
         await _machines[0].Engine.DockerAsync(ct, "network", "rm", service);
         foreach (var machine in _machines)
             await GoneAsync(machine, ct, "network", "ls", "-q", "--filter", $"name={service}");

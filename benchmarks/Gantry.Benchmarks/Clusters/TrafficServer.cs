@@ -15,18 +15,18 @@ internal sealed partial class TrafficServer : IDisposable
 
     private readonly List<Process> _processes = [];
 
-    /// <param name="container">A name that <see cref="NetworkOfAsync"/> takes.</param>
+    /// <param name="container">A name that <see cref="GetNetworkAsync"/> takes.</param>
     public static async Task<TrafficServer> StartAsync(LabMachine machine, string container, CancellationToken ct)
     {
         var server = new TrafficServer();
-        var network = await NetworkOfAsync(machine, container, ct);
+        var network = await GetNetworkAsync(machine, container, ct);
         server.Start([network, "iperf3", "--server"]);
         server.Start([network, "caddy", "respond", "--listen", $":{HttpPort}", "--body", new string('x', 1024)]);
         return server;
     }
 
     /// <returns>The argument with which nsenter enters it.</returns>
-    public static async Task<string> NetworkOfAsync(LabMachine machine, string container, CancellationToken ct) =>
+    public static async Task<string> GetNetworkAsync(LabMachine machine, string container, CancellationToken ct) =>
         $"--net=/proc/{await machine.Engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", container)}/ns/net";
 
     /// <returns>Megabits a second in one stream.</returns>
@@ -72,6 +72,6 @@ internal sealed partial class TrafficServer : IDisposable
     private static partial Regex RateLine();
 }
 
-/// <param name="From">The client's network, from <see cref="TrafficServer.NetworkOfAsync"/>.</param>
+/// <param name="From">The client's network, from <see cref="TrafficServer.GetNetworkAsync"/>.</param>
 /// <param name="To">The server's address.</param>
 internal sealed record TrafficPath(string From, string To);

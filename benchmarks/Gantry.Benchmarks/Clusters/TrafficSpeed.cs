@@ -37,10 +37,10 @@ internal static class TrafficSpeed
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct);
         await cluster.Server.DeployAndWaitAsync(Stack, Compose, ct);
         var machine = cluster.ServerMachine;
-        var client = ContainerOf(machine, "client");
-        using var server = await TrafficServer.StartAsync(machine, ContainerOf(machine, "server"), ct);
+        var client = GetContainer(machine, "client");
+        using var server = await TrafficServer.StartAsync(machine, GetContainer(machine, "server"), ct);
         var (ours, direct) = (await ResolveAsync(machine, client, "server", ct), await ResolveAsync(machine, client, "tasks.server", ct));
-        var network = await TrafficServer.NetworkOfAsync(machine, client, ct);
+        var network = await TrafficServer.GetNetworkAsync(machine, client, ct);
         return await CompareAsync("direct", new TrafficPath(network, ours), new TrafficPath(network, direct), run.Time, ct);
     }
 
@@ -49,15 +49,15 @@ internal static class TrafficSpeed
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct, spares: 2);
         await cluster.Server.DeployAndWaitAsync(Stack, Compose, ct);
         var (here, there) = (cluster.ServerMachine, cluster.Workers[0].Machine);
-        var client = ContainerOf(there, "client");
-        using var server = await TrafficServer.StartAsync(here, ContainerOf(here, "server"), ct);
+        var client = GetContainer(there, "client");
+        using var server = await TrafficServer.StartAsync(here, GetContainer(here, "server"), ct);
         var address = await ResolveAsync(there, client, "tasks.server", ct);
-        var network = await TrafficServer.NetworkOfAsync(there, client, ct);
+        var network = await TrafficServer.GetNetworkAsync(there, client, ct);
 
         var (plainHere, plainThere) = (cluster.Lab.Machines[2], cluster.Lab.Machines[3]);
         await PlainWireGuard.JoinAsync(plainHere, plainThere, ct);
         using var plainServer = await TrafficServer.StartAsync(plainHere, PlainWireGuard.Container, ct);
-        var plain = new TrafficPath(await TrafficServer.NetworkOfAsync(plainThere, PlainWireGuard.Container, ct), PlainWireGuard.AddressOn(plainHere));
+        var plain = new TrafficPath(await TrafficServer.GetNetworkAsync(plainThere, PlainWireGuard.Container, ct), PlainWireGuard.AddressOn(plainHere));
         return await CompareAsync("WireGuard alone", new TrafficPath(network, address), plain, run.Time, ct);
     }
 
@@ -70,7 +70,7 @@ internal static class TrafficSpeed
             requests.Add(await PairAsync(TrafficServer.RequestsAsync, isOursFirst: round % 2 == 0));
         }
 
-        return [FigureOf("one stream", "Mbit/s", streams), FigureOf("requests", "/s", requests)];
+        return [CreateFigure("one stream", "Mbit/s", streams), CreateFigure("requests", "/s", requests)];
 
         async Task<(double Ours, double Theirs)> PairAsync(Func<TrafficPath, CancellationToken, Task<double>> measure, bool isOursFirst)
         {
@@ -85,7 +85,7 @@ internal static class TrafficSpeed
         }
 
         // Pair by pair: a machine whose speed drifts drifts for both.
-        Figure FigureOf(string what, string unit, List<(double Ours, double Theirs)> pairs)
+        Figure CreateFigure(string what, string unit, List<(double Ours, double Theirs)> pairs)
         {
             var (one, two) = (Samples.Median(pairs.Select(p => p.Ours)), Samples.Median(pairs.Select(p => p.Theirs)));
             Console.WriteLine($"   {what}: {one:#,0} {unit}, {other} {two:#,0} {unit}");
@@ -109,7 +109,7 @@ internal static class TrafficSpeed
         }
     }
 
-    private static string ContainerOf(LabMachine machine, string service) =>
+    private static string GetContainer(LabMachine machine, string service) =>
         machine.Engine.Running().Single(c => c.Slot.StartsWith($"{Stack}_{service}.", StringComparison.Ordinal)).Name;
 
     private static async Task<string> ResolveAsync(LabMachine machine, string client, string name, CancellationToken ct) =>

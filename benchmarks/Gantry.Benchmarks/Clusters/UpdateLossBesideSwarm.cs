@@ -51,7 +51,7 @@ internal static class UpdateLossBesideSwarm
             await UpdateAsync(0);
             var client = await engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", (await ListAsync("label=part=client")).Single());
             var (asked, lost) = (0, 0);
-            var clients = Enumerable.Range(0, Clients).Select(_ => new EndpointWatch($"/proc/{client.Trim()}/ns/net", Ask, run.Time)).ToList();
+            var clients = Enumerable.Range(0, Clients).Select(_ => new EndpointWatch($"/proc/{client.Trim()}/ns/net", SendRequest, run.Time)).ToList();
             for (var version = 1; version <= Updates; version++)
                 await UpdateAsync(version);
             clients.ForEach(c => c.Dispose());
@@ -64,13 +64,13 @@ internal static class UpdateLossBesideSwarm
                 await UntilAsync(Replicas, "label=part=web");
             }
 
-            bool Ask()
+            bool SendRequest()
             {
                 Interlocked.Increment(ref asked);
                 var isAnswered = false;
                 try
                 {
-                    return isAnswered = EndpointWatch.AddressesOf("web") is [var first, ..] && EndpointWatch.AskHostname(new IPEndPoint(first, 8080), "web").Length > 0;
+                    return isAnswered = EndpointWatch.GetAddresses("web") is [var first, ..] && EndpointWatch.AskHostname(new IPEndPoint(first, 8080), "web").Length > 0;
                 }
                 finally
                 {

@@ -11,10 +11,10 @@ internal static class BenchCluster
 
     public static readonly Placement OnSsd = new(["node.labels.disk == ssd"], []);
 
-    public static ComputeResources ReservationOf(int service) => new((50 + (service % 97)) * 1_000_000L, (32 + (service % 61)) << 20);
+    public static ComputeResources GetReservation(int service) => new((50 + (service % 97)) * 1_000_000L, (32 + (service % 61)) << 20);
 
     public static Node Node(IdGenerator ids, int index) => new(
-        ids.NextNode(),
+        ids.CreateNodeId(),
         $"node-{index:0000}",
         NodeState.Ready,
         NodeAvailability.Active,

@@ -25,7 +25,7 @@ internal static class CronBench
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
-        var ids = IdGenerator.Seeded(1);
+        var ids = IdGenerator.CreateSeeded(1);
         await using var store = await StateStore.OpenAsync(new MemoryBackend(), ids, run.Time, NullLogger<StateStore>.Instance, ct);
         await store.UpdateAsync(tx => Fill(tx, ids), ct);
         var leader = new SimulatedLeader(store, ids);
@@ -84,7 +84,7 @@ internal static class CronBench
                         return schedule;
                     },
                     ct));
-                var changed = store.ChangesAfter(seen).SelectMany(s => s.Changes).OfType<ObjectChange.Of<Model.Tasks.ServiceTask>>().Select(c => c.New).OfType<Model.Tasks.ServiceTask>().ToList();
+                var changed = store.GetChangesAfter(seen).SelectMany(s => s.Changes).OfType<ObjectChange.Of<Model.Tasks.ServiceTask>>().Select(c => c.New).OfType<Model.Tasks.ServiceTask>().ToList();
                 await store.UpdateAsync(
                     tx =>
                     {
@@ -93,14 +93,14 @@ internal static class CronBench
                     },
                     ct);
                 Rounds++;
-                var heard = ReconcileScope.At(store.ChangesAfter(seen).SelectMany(s => s.Changes));
+                var heard = ReconcileScope.FromChanges(store.GetChangesAfter(seen).SelectMany(s => s.Changes));
                 _look = isFull ? heard.With(_look) : heard;
                 if (store.Current.Revision != seen)
                     continue;
                 if (Next() is var next && next >= end)
                     return;
                 _now = next;
-                _look = _now >= _fullPassAt ? ReconcileScope.Everything : ReconcileScope.DueOf(_schedule, _now);
+                _look = _now >= _fullPassAt ? ReconcileScope.Everything : ReconcileScope.TakeDue(_schedule, _now);
                 _fullPassAt = _now >= _fullPassAt ? _now + FullPass : _fullPassAt;
             }
         }

@@ -13,7 +13,7 @@ internal static class PlacerBench
 
     /// <summary>1,000 nodes, 1,000 services of 100 replicas with reservations and one constraint, spread.</summary>
     /// <returns>Placements per second: median of 9 rounds, the first of which also compile, each on fresh nodes.</returns>
-    private static double Grouped(TimeProvider time) =>
+    private static double MeasureGrouped(TimeProvider time) =>
         MedianRate(time, nodes: 1_000, services: 1_000, replicas: 100, SchedulingStrategy.Spread);
 
     /// <summary>5,000 nodes, 100,000 services of one task, each with a reservation of its own and one constraint.</summary>
@@ -22,7 +22,7 @@ internal static class PlacerBench
 
     private static Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct) => Task.FromResult<IReadOnlyList<Figure>>(
     [
-        new Figure("1,000 nodes, 1,000 services of 100 replicas", Grouped(run.Time), Bound.AtLeast, 1_000_000, "/s"),
+        new Figure("1,000 nodes, 1,000 services of 100 replicas", MeasureGrouped(run.Time), Bound.AtLeast, 1_000_000, "/s"),
         new Figure("5,000 nodes, 100,000 services of one task, all different", Distinct(run.Time), Bound.AtLeast, 100_000, "/s"),
     ]);
 
@@ -31,7 +31,7 @@ internal static class PlacerBench
         var rates = new List<double>();
         for (var round = 0; round < Rounds; round++)
         {
-            var ids = IdGenerator.Seeded(round);
+            var ids = IdGenerator.CreateSeeded(round);
             SchedulerNode[] views = [.. Enumerable.Range(0, nodes).Select(i => new SchedulerNode(BenchCluster.Node(ids, i)))];
             PlacementRequest[] requests = [.. Enumerable.Range(0, services).Select(i => NextRequest(ids, i, replicas, strategy))];
             var placer = new TaskPlacer(views);
@@ -63,6 +63,6 @@ internal static class PlacerBench
         $"stack-{index % 100}_service-{index}",
         BenchCluster.OnSsd,
         strategy,
-        BenchCluster.ReservationOf(index),
-        [.. Enumerable.Range(1, replicas).Select(slot => new PendingTask(ids.NextTask(), slot))]);
+        BenchCluster.GetReservation(index),
+        [.. Enumerable.Range(1, replicas).Select(slot => new PendingTask(ids.CreateTaskId(), slot))]);
 }

@@ -35,7 +35,7 @@ internal static class PlanBench
     {
         List<(double Create, double Replace)> measured = [];
         for (var round = 0; round < Rounds; round++)
-            measured.Add(await MeasureAsync(time, IdGenerator.Seeded(round), replicas, ct));
+            measured.Add(await MeasureAsync(time, IdGenerator.CreateSeeded(round), replicas, ct));
         return (Samples.Median(measured.Select(m => m.Create)), Samples.Median(measured.Select(m => m.Replace)));
     }
 
@@ -50,12 +50,12 @@ internal static class PlanBench
                 return Nodes;
             },
             ct);
-        var create = Timed(time, () => StackChangePlanner.Of(store.Current, store.Limits, tx => Deploy(tx, "web:1", replicas), Start, ids));
+        var create = Timed(time, () => StackChangePlanner.Plan(store.Current, store.Limits, tx => Deploy(tx, "web:1", replicas), Start, ids));
 
         var first = new Transaction(store.Current, store.Limits, static () => { });
         Deploy(first, "web:1", replicas);
-        var running = ClusterConvergenceSimulator.After(first, store.Limits, Start, ids);
-        return (create, Timed(time, () => StackChangePlanner.Of(running, store.Limits, tx => Deploy(tx, "web:2", replicas), Start, ids)));
+        var running = ClusterConvergenceSimulator.Simulate(first, store.Limits, Start, ids);
+        return (create, Timed(time, () => StackChangePlanner.Plan(running, store.Limits, tx => Deploy(tx, "web:2", replicas), Start, ids)));
     }
 
     private static double Timed<T>(TimeProvider time, Func<T> plan)

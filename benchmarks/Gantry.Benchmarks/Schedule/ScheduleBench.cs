@@ -42,7 +42,7 @@ internal sealed class ScheduleBench(TimeProvider time)
     {
         List<(double PerSecond, double BytesPerTask)> measured = [];
         for (var round = 0; round < rounds; round++)
-            measured.Add(await MeasureAsync(IdGenerator.Seeded(round), nodes, services, replicas, ct));
+            measured.Add(await MeasureAsync(IdGenerator.CreateSeeded(round), nodes, services, replicas, ct));
         return (Samples.Median(measured.Select(m => m.PerSecond)), Samples.Median(measured.Select(m => m.BytesPerTask)));
     }
 
@@ -96,13 +96,13 @@ internal sealed class ScheduleBench(TimeProvider time)
 
     private static Service Service(IdGenerator ids, int index)
     {
-        var container = new ContainerSpec("busybox:1.36") { Reservation = BenchCluster.ReservationOf(index) };
+        var container = new ContainerSpec("busybox:1.36") { Reservation = BenchCluster.GetReservation(index) };
         var spec = new ServiceSpec($"service-{index}", container) { Placement = BenchCluster.OnSsd };
-        return new Service(ids.NextService(), $"stack-{index % 100}", spec, ServiceOverrides.None, 1, Start, Start);
+        return new Service(ids.CreateServiceId(), $"stack-{index % 100}", spec, ServiceOverrides.None, 1, Start, Start);
     }
 
     private static ServiceTask Waiting(IdGenerator ids, Service service, int slot) => new(
-        ids.NextTask(), service.Id, service.Stack, service.Name, slot, 1, null, DesiredTaskState.Running, new ObservedTaskStatus(TaskState.Pending, Start), Start)
+        ids.CreateTaskId(), service.Id, service.Stack, service.Name, slot, 1, null, DesiredTaskState.Running, new ObservedTaskStatus(TaskState.Pending, Start), Start)
     {
         Reservation = service.Spec.Container.Reservation,
     };

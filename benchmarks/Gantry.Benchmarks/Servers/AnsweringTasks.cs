@@ -19,7 +19,7 @@ internal sealed class AnsweringTasks : IDisposable
     {
         for (var i = 0; i < count; i++)
         {
-            var listener = new TcpListener(IPAddress.Parse(AddressOf(i, count)), Port);
+            var listener = new TcpListener(IPAddress.Parse(GetAddress(i, count)), Port);
             listener.Start();
             _listeners.Add(listener);
             Port = ((IPEndPoint)listener.LocalEndpoint).Port;
@@ -30,11 +30,11 @@ internal sealed class AnsweringTasks : IDisposable
     public int Port { get; }
 
     /// <summary>The address that answers for a host: they take turns.</summary>
-    public string AddressOf(int host) => AddressOf(host, _listeners.Count);
+    public string GetAddress(int host) => GetAddress(host, _listeners.Count);
 
     public void Dispose() => _listeners.ForEach(l => l.Dispose());
 
-    private static string AddressOf(int host, int count) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.{FirstAddress + (host % count)}");
+    private static string GetAddress(int host, int count) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.{FirstAddress + (host % count)}");
 
     private static void Accept(TcpListener listener)
     {

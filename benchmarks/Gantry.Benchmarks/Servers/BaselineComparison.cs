@@ -59,7 +59,7 @@ internal static class BaselineComparison
 
         Task RunAsync(params string[] arguments) => CommandStart.StartAsync(run.Binary, ["--host", $"unix://{server.SocketPath}", .. arguments], ct);
 
-        async Task<double> MedianAsync(params string[] arguments) => CommandStart.MedianOf(await Samples.TimeAsync(Commands, run.Time, () => RunAsync(arguments)));
+        async Task<double> MedianAsync(params string[] arguments) => CommandStart.GetMedian(await Samples.TimeAsync(Commands, run.Time, () => RunAsync(arguments)));
     }
 
     // With its children: the baseline starts nft for what the server now does by a library.

@@ -56,7 +56,7 @@ internal static class DeploySpeed
     private static async Task<TimeSpan> DeployAsync(
         BenchServer server, DockerEngine engine, string stack, int replicas, TimeProvider time, CancellationToken ct)
     {
-        await using var events = StartEvents.Of(engine, $"{GantryObjectLabels.Cluster}={server.ClusterId}", replicas, time);
+        await using var events = StartEvents.Listen(engine, $"{GantryObjectLabels.Cluster}={server.ClusterId}", replicas, time);
         var begin = time.GetTimestamp();
         await server.DeployAsync(stack, Sleeper.Compose(replicas), ct);
         var last = await events.LastAsync(ct);

@@ -26,8 +26,8 @@ internal static partial class DnsSpeed
         {
             var (hosts, questions) = (Path.Combine(folder.FullName, "hosts"), Path.Combine(folder.FullName, "questions"));
             var services = Enumerable.Range(0, Names).Select(i => new DnsServiceEntry("bench", $"service-{i}", [], [new DnsReplicaAddress("1", new IPAddress([10, 128, (byte)(i >> 8), (byte)i]))])).ToList();
-            await File.WriteAllLinesAsync(hosts, services.Select(s => $"{s.Replicas[0].Address} {NameOf(s)}"), ct);
-            await File.WriteAllLinesAsync(questions, services.Select(s => $"{NameOf(s)} A"), ct);
+            await File.WriteAllLinesAsync(hosts, services.Select(s => $"{s.Replicas[0].Address} {GetName(s)}"), ct);
+            await File.WriteAllLinesAsync(questions, services.Select(s => $"{GetName(s)} A"), ct);
 
             using var dnsmasq = await Dnsmasq.StartAsync(hosts, ct);
             using var server = new DnsServer(new DnsSettings(new IPEndPoint(IPAddress.Loopback, 0), "/dev/null"), run.Time, new Random(1), NullLogger<DnsServer>.Instance)
@@ -68,19 +68,19 @@ internal static partial class DnsSpeed
 
     private static async Task<double> RateAsync(int port, string questions, CancellationToken ct)
     {
-        var output = await AskAsync(port, questions, ct, "-l", "2");
+        var output = await QueryAsync(port, questions, ct, "-l", "2");
         return double.Parse(RateLine().Match(output).Groups[1].Value, CultureInfo.InvariantCulture);
     }
 
     private static async Task<double> LatencyAsync(int port, string questions, CancellationToken ct)
     {
-        var output = await AskAsync(port, questions, ct, "-l", "2", "-v", "-Q", SteadyPerSecond.ToString(CultureInfo.InvariantCulture));
+        var output = await QueryAsync(port, questions, ct, "-l", "2", "-v", "-Q", SteadyPerSecond.ToString(CultureInfo.InvariantCulture));
         var latencies = AnswerLine().Matches(output).Select(m => double.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture)).Order().ToList();
         return latencies[latencies.Count * 99 / 100];
     }
 
     // Every question must get its address: a fast refusal is no answer.
-    private static async Task<string> AskAsync(int port, string questions, CancellationToken ct, params string[] arguments)
+    private static async Task<string> QueryAsync(int port, string questions, CancellationToken ct, params string[] arguments)
     {
         using var running = Process.Start(new ProcessStartInfo("dnsperf", ["-s", "127.0.0.1", "-p", port.ToString(CultureInfo.InvariantCulture), "-d", questions, .. arguments]) { RedirectStandardOutput = true })
             ?? throw new InvalidOperationException("dnsperf did not start.");
@@ -91,7 +91,7 @@ internal static partial class DnsSpeed
             : throw new InvalidOperationException($"Some answers are missing or wrong: {output[Math.Max(0, output.Length - 1000)..]}");
     }
 
-    private static string NameOf(DnsServiceEntry service) => $"{service.Name}.{service.Stack}.{NetworkNameIndex.Domain}";
+    private static string GetName(DnsServiceEntry service) => $"{service.Name}.{service.Stack}.{NetworkNameIndex.Domain}";
 
     [GeneratedRegex(@"Queries per second:\s+([0-9.]+)")]
     private static partial Regex RateLine();

@@ -21,19 +21,19 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
     private const string Subnet = "10.197.3.0/24";
     private const string Gateway = "10.197.3.1";
 
-    private readonly string _cluster = $"bench-{IdGenerator.Secure().NextCluster()}";
-    private readonly IdGenerator _ids = IdGenerator.Secure();
+    private readonly string _cluster = $"bench-{IdGenerator.CreateSecure().CreateClusterId()}";
+    private readonly IdGenerator _ids = IdGenerator.CreateSecure();
 
     /// <returns>From before the first call to the engine's last start event.</returns>
     public async Task<TimeSpan> RunAsync(string stack, int replicas, CancellationToken ct)
     {
-        await using var events = StartEvents.Of(engine, $"{GantryObjectLabels.Cluster}={_cluster}", replicas, time);
+        await using var events = StartEvents.Listen(engine, $"{GantryObjectLabels.Cluster}={_cluster}", replicas, time);
         using var turns = new SemaphoreSlim(AtOnce);
         var spec = Read(stack, replicas);
         var begin = time.GetTimestamp();
-        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
+        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
         var service = spec.Services.Single();
-        var containers = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(TaskOf(stack, slot, service), turns, ct)));
+        var containers = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), turns, ct)));
         var last = await events.LastAsync(ct);
 
         await Task.WhenAll(containers.Select(id => RemoveAsync(id, turns, ct)));
@@ -47,15 +47,15 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
     {
         using var turns = new SemaphoreSlim(AtOnce);
         var spec = Read(stack, replicas);
-        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
+        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
         var service = spec.Services.Single();
-        var old = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(TaskOf(stack, slot, service), turns, ct)));
+        var old = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), turns, ct)));
 
-        await using var events = StartEvents.Of(engine, $"{GantryObjectLabels.Cluster}={_cluster}", replicas, time);
+        await using var events = StartEvents.Listen(engine, $"{GantryObjectLabels.Cluster}={_cluster}", replicas, time);
         var begin = time.GetTimestamp();
         List<string> all = [.. old];
         foreach (var group in old.Index().Chunk(parallelism))
-            all.AddRange(await Task.WhenAll(group.Select(o => StartAsync(TaskOf(stack, o.Index + 1, service), turns, ct, instead: o.Item))));
+            all.AddRange(await Task.WhenAll(group.Select(o => StartAsync(CreateTask(stack, o.Index + 1, service), turns, ct, instead: o.Item))));
         var last = await events.LastAsync(ct);
 
         await Task.WhenAll(all.Select(id => RemoveAsync(id, turns, ct)));
@@ -68,7 +68,7 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
         await turns.WaitAsync(ct);
         try
         {
-            var body = ContainerCreateRequestBuilder.For(task, _cluster, task.Image, [Gateway]);
+            var body = ContainerCreateRequestBuilder.Build(task, _cluster, task.Image, [Gateway]);
             var made = await engine.Containers.CreateAsync(task.ContainerName, body, platform: null, ct);
             if (instead is not null)
                 await engine.Containers.StopAsync(instead, TimeSpan.FromSeconds(10), ct);
@@ -94,8 +94,8 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
         }
     }
 
-    private AssignedTask TaskOf(string stack, int slot, ServiceSpec service) => new(
-        _ids.NextTask(), stack, service.Name, _ids.NextService(), slot, 1, new string('0', 64), service.Container.Image,
+    private AssignedTask CreateTask(string stack, int slot, ServiceSpec service) => new(
+        _ids.CreateTaskId(), stack, service.Name, _ids.CreateServiceId(), slot, 1, new string('0', 64), service.Container.Image,
         service.Container, DesiredTaskState.Running, TaskState.Assigned);
 
     private StackSpec Read(string stack, int replicas)

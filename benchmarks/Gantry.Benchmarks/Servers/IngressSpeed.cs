@@ -31,7 +31,7 @@ internal static partial class IngressSpeed
             await File.WriteAllTextAsync(script, Script, ct);
             var (ours, caddys, earliers) = ((Ports.Free(), Ports.Free()), (Ports.Free(), Ports.Free()), (Ports.Free(), Ports.Free()));
             await using var gantry = await ProxyProcess.StartGantryAsync(run.Binary, folder.CreateSubdirectory("new"), config, ours, ct);
-            await using var caddy = await ProxyProcess.StartCaddyAsync(folder, FormatSites(tasks, caddys), HostOf(0), certificate, caddys, ct);
+            await using var caddy = await ProxyProcess.StartCaddyAsync(folder, FormatSites(tasks, caddys), GetHost(0), certificate, caddys, ct);
             List<Figure> figures = [.. (await CompareAsync(ours, caddys, script, ct)).SelectMany(scheme => Figures(scheme.Key, scheme.Value))];
             if (Environment.GetEnvironmentVariable("GANTRY_EARLIER") is not { Length: > 0 } binary)
                 return figures;
@@ -72,16 +72,16 @@ internal static partial class IngressSpeed
     private static IngressConfig CreateConfig(AnsweringTasks tasks, SelfSignedCertificate certificate)
     {
         var route = new IngressRoute(tasks.Port) { Tls = "bench", AllowsHttp = true };
-        return new IngressConfig([.. Enumerable.Range(0, Hosts).Select(i => new IngressBackendService("bench", $"web-{i}", [route with { Hosts = [HostOf(i)] }], [tasks.AddressOf(i)]))])
+        return new IngressConfig([.. Enumerable.Range(0, Hosts).Select(i => new IngressBackendService("bench", $"web-{i}", [route with { Hosts = [GetHost(i)] }], [tasks.GetAddress(i)]))])
         {
             Certificates = [new IngressCertificate("bench", 1, [Target]) { Pem = certificate.Chain + certificate.Key }],
         };
     }
 
     private static string FormatSites(AnsweringTasks tasks, (int Http, int Https) ports) => string.Concat(Enumerable.Range(0, Hosts).Select(i =>
-        $"http://{HostOf(i)}:{ports.Http}, https://{HostOf(i)}:{ports.Https} {{\n  reverse_proxy {tasks.AddressOf(i)}:{tasks.Port}\n}}\n"));
+        $"http://{GetHost(i)}:{ports.Http}, https://{GetHost(i)}:{ports.Https} {{\n  reverse_proxy {tasks.GetAddress(i)}:{tasks.Port}\n}}\n"));
 
-    private static string HostOf(int i) => $"web-{i}.example.com";
+    private static string GetHost(int i) => $"web-{i}.example.com";
 
     private static async Task<Load> LoadAsync(string url, string script, CancellationToken ct)
     {

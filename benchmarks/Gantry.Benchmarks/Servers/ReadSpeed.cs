@@ -17,7 +17,7 @@ internal static partial class ReadSpeed
     {
         await using var server = await BenchServer.StartAsync(run, ct);
         for (var stack = 0; stack < 10; stack++)
-            await server.DeployAsync($"bench-reads-{stack}", Stopped(Services / 10), ct);
+            await server.DeployAsync($"bench-reads-{stack}", BuildStoppedStack(Services / 10), ct);
         var services = (await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, ct)).Items;
         if (services.Count != Services)
             throw new InvalidOperationException($"There are {services.Count} services.");
@@ -43,7 +43,7 @@ internal static partial class ReadSpeed
     }
 
     /// <summary>Services without tasks: what is measured is reading, not running.</summary>
-    private static string Stopped(int services)
+    private static string BuildStoppedStack(int services)
     {
         var text = new System.Text.StringBuilder("services:\n");
         for (var i = 0; i < services; i++)

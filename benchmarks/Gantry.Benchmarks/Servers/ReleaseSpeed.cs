@@ -27,7 +27,7 @@ internal static class ReleaseSpeed
         await DeployAsync(server, port, "1", ct);
 
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var clients = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => AskAsync(port, run.Time, updated.Token), ct)).ToList();
+        var clients = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => SendRequestsAsync(port, run.Time, updated.Token), ct)).ToList();
         var begin = run.Time.GetTimestamp();
         for (var update = 0; update < Updates; update++)
             await DeployAsync(server, port, $"{update + 2}", ct);
@@ -67,7 +67,7 @@ internal static class ReleaseSpeed
     }
 
     /// <summary>Each request over a connection of its own.</summary>
-    private static async Task<(int Asked, int Lost)> AskAsync(int port, TimeProvider time, CancellationToken ct)
+    private static async Task<(int Asked, int Lost)> SendRequestsAsync(int port, TimeProvider time, CancellationToken ct)
     {
         var (asked, lost) = (0, 0);
         using var pace = new PeriodicTimer(Every, time);

@@ -71,7 +71,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
             using var session = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
             try
             {
-                using var manager = new ManagerConnection(new Uri(_credentials.Managers[0]), ManagerCertificateValidator.Options(_credentials.Authorities, _credentials.Certificate), _time);
+                using var manager = new ManagerConnection(new Uri(_credentials.Managers[0]), ManagerCertificateValidator.CreateOptions(_credentials.Authorities, _credentials.Certificate), _time);
                 await TalkAsync(manager, session);
             }
             catch (WorkerConnectionException lost)
@@ -85,7 +85,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
     private async Task TalkAsync(ManagerConnection manager, CancellationTokenSource session)
     {
         var hello = new WorkerHello(_credentials.Id, _name, "127.0.0.1", WorkerProtocolVersion.Oldest, WorkerProtocolVersion.Newest, Facts);
-        await manager.AskAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, Path("hello"), hello, session.Token);
+        await manager.CallAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, Path("hello"), hello, session.Token);
         List<Task> parts = [ReceiveAsync(manager, session.Token), ReportAsync(manager, session.Token), BeatAsync(manager, session.Token)];
         var first = await Task.WhenAny(parts);
         await session.CancelAsync();
@@ -132,14 +132,14 @@ internal sealed class SimulatedWorker : IAsyncDisposable
             if (_tasks[task.Id] == task.Desired)
                 continue;
             _tasks[task.Id] = task.Desired;
-            _reports.Writer.TryWrite(new ReportedTaskStatus(task.Id, ObservedOf(task)));
+            _reports.Writer.TryWrite(new ReportedTaskStatus(task.Id, CreateStatus(task)));
         }
 
         if (added > 0)
             _assigned(added);
     }
 
-    private ObservedTaskStatus ObservedOf(AssignedTask task)
+    private ObservedTaskStatus CreateStatus(AssignedTask task)
     {
         var now = _time.GetUtcNow();
         if (task.Desired > DesiredTaskState.Running)
@@ -174,7 +174,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
         using var timer = new PeriodicTimer(Beat, _time);
         for (var beat = random.Next(BeatsPerUsage); await timer.WaitForNextTickAsync(ct); beat++)
         {
-            await pulse.BeatAsync(new Heartbeat(_term, _version), ct);
+            await pulse.SendHeartbeatAsync(new Heartbeat(_term, _version), ct);
             if (beat % BeatsPerUsage == 0)
                 await manager.PostAsync(Path("tell"), new NodeReport(_credentials.Id, Facts, new NodeResourceUsage(0.3 + (0.02 * random.NextDouble()), (128 * Gigabyte) + random.NextInt64(Gigabyte)), EngineProblem: null), within: null, ct);
         }

@@ -24,7 +24,7 @@ internal sealed class StoreBench(TimeProvider time)
 
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly IdGenerator _ids = IdGenerator.Seeded(1);
+    private readonly IdGenerator _ids = IdGenerator.CreateSeeded(1);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -63,10 +63,10 @@ internal sealed class StoreBench(TimeProvider time)
         var nodes = store.Current.Nodes.Select(n => n.Id).ToArray();
 
         var clock = Stopwatch.StartNew();
-        await InStepsAsync(store, pending.Count, (tx, i) => tx.Put(Placed(pending[i], nodes[i * 7 % nodes.Length])), ct);
+        await InStepsAsync(store, pending.Count, (tx, i) => tx.Put(AssignToNode(pending[i], nodes[i * 7 % nodes.Length])), ct);
         clock.Stop();
 
-        if (store.Current.HoldingOn(nodes[0]) != ServiceCount * TasksPerService / NodeCount)
+        if (store.Current.CountReservingTasks(nodes[0]) != ServiceCount * TasksPerService / NodeCount)
             throw new InvalidOperationException("The reader does not see what was placed.");
         return pending.Count / clock.Elapsed.TotalSeconds;
     }
@@ -104,10 +104,10 @@ internal sealed class StoreBench(TimeProvider time)
         await using var store = await OpenAsync(new SqliteBackend(Path.Combine(folder, "tasks.db")), ct);
         var tasks = await FillAsync(store, ct);
         var nodes = store.Current.Nodes.Select(n => n.Id).ToArray();
-        await InStepsAsync(store, tasks.Count, (tx, i) => tx.Put(Placed(tasks[i], nodes[i * 7 % nodes.Length])), ct);
+        await InStepsAsync(store, tasks.Count, (tx, i) => tx.Put(AssignToNode(tasks[i], nodes[i * 7 % nodes.Length])), ct);
 
         // By node, as reports come in.
-        var placed = nodes.SelectMany(n => store.Current.TasksOn(n)).ToList();
+        var placed = nodes.SelectMany(n => store.Current.GetTasksOnNode(n)).ToList();
         var reports = placed.ConvertAll(Running);
         var clock = Stopwatch.StartNew();
         await InStepsAsync(store, reports.Count, (tx, i) => tx.Put(reports[i]), ct);
@@ -115,7 +115,7 @@ internal sealed class StoreBench(TimeProvider time)
         return (ours, WriteRaw(Path.Combine(folder, "raw.db"), placed, reports));
     }
 
-    private static ServiceTask Placed(ServiceTask task, NodeId node) => task with
+    private static ServiceTask AssignToNode(ServiceTask task, NodeId node) => task with
     {
         NodeId = node,
         Observed = task.Observed with { State = TaskState.Assigned, Message = "" },
@@ -185,7 +185,7 @@ internal sealed class StoreBench(TimeProvider time)
         }
 
         static List<(byte[] Place, byte[] Key, byte[] Value)> Rows(List<ServiceTask> tasks) => tasks.ConvertAll(t =>
-            (Encoding.UTF8.GetBytes(Schema.PlaceOf(t)), Encoding.UTF8.GetBytes(t.Id.ToString()), JsonWithoutDefaults.WriteBytes(t)));
+            (Encoding.UTF8.GetBytes(Schema.GetPartition(t)), Encoding.UTF8.GetBytes(t.Id.ToString()), JsonWithoutDefaults.WriteBytes(t)));
     }
 
     private Task<StateStore> OpenAsync(IStateBackend backend, CancellationToken ct) =>
@@ -203,13 +203,13 @@ internal sealed class StoreBench(TimeProvider time)
     }
 
     private Node Node(string name, int index) =>
-        new(_ids.NextNode(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown, index, Start);
+        new(_ids.CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown, index, Start);
 
     private Service Service(string name) =>
-        new(_ids.NextService(), "shop", new ServiceSpec(name, new ContainerSpec("busybox:1.36")), ServiceOverrides.None, 1, Start, Start);
+        new(_ids.CreateServiceId(), "shop", new ServiceSpec(name, new ContainerSpec("busybox:1.36")), ServiceOverrides.None, 1, Start, Start);
 
     private ServiceTask Pending(Service service, int slot) => new(
-        _ids.NextTask(), service.Id, service.Stack, service.Name, slot, 1, null, DesiredTaskState.Running, new ObservedTaskStatus(TaskState.Pending, Start), Start)
+        _ids.CreateTaskId(), service.Id, service.Stack, service.Name, slot, 1, null, DesiredTaskState.Running, new ObservedTaskStatus(TaskState.Pending, Start), Start)
     {
         Reservation = new ComputeResources(CpuNanos: 100_000_000, MemoryBytes: 64L << 20),
     };

@@ -21,13 +21,13 @@ internal abstract record ApiAddress
         if (text.StartsWith(UnixScheme, StringComparison.Ordinal) && text.Length > UnixScheme.Length)
             return new UnixSocketAddress(text[UnixScheme.Length..]);
         if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Host.Length == 0)
-            throw CliException.Usage($"'{text}' is not a valid server address.", "Use unix:///PATH or https://HOST[:PORT].");
+            throw CliException.CreateUsageError($"'{text}' is not a valid server address.", "Use unix:///PATH or https://HOST[:PORT].");
         if (uri.Scheme != Uri.UriSchemeHttps)
-            throw CliException.Usage($"'{text}': unsupported scheme. Use unix:// or https://; tokens are never sent unencrypted.");
+            throw CliException.CreateUsageError($"'{text}': unsupported scheme. Use unix:// or https://; tokens are never sent unencrypted.");
         if (uri.PathAndQuery != "/" || uri.UserInfo.Length > 0 || uri.Fragment.Length > 0)
         {
             // Do not print the text: the invalid part may be a token.
-            throw CliException.Usage(
+            throw CliException.CreateUsageError(
                 $"The server address for {uri.Host} must only contain a host and a port.",
                 "Use https://HOST[:PORT]. Store the token in a context (gantry context add) or in GANTRY_TOKEN, not in the address.");
         }

@@ -26,11 +26,11 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     /// <exception cref="CliException">The server cannot be reached or returned an error.</exception>
     public Task<T> CallAsync<T>(ApiRequest call, JsonTypeInfo<T> type, CancellationToken ct)
         where T : class =>
-        InTimeAsync(call, (answer, token) => ReadAsync(answer.Body, type, token), ct);
+        SendWithTimeoutAsync(call, (answer, token) => ReadAsync(answer.Body, type, token), ct);
 
     /// <summary>Reads the complete response as raw bytes: JSON that is only printed need not be parsed.</summary>
     public Task<ReadOnlyMemory<byte>> GetBytesAsync(string path, CancellationToken ct) =>
-        InTimeAsync(ApiRequest.Get(path), static (answer, token) => ReadAllAsync(answer.Body, token), ct);
+        SendWithTimeoutAsync(ApiRequest.Get(path), static (answer, token) => ReadAllAsync(answer.Body, token), ct);
 
     public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct)
         where T : class =>
@@ -41,10 +41,10 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     /// </summary>
     public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, TimeSpan deadline, CancellationToken ct)
         where T : class =>
-        InTimeAsync(ApiRequest.Get(path), (answer, token) => ReadAsync(answer.Body, type, token), ct, deadline);
+        SendWithTimeoutAsync(ApiRequest.Get(path), (answer, token) => ReadAsync(answer.Body, type, token), ct, deadline);
 
     /// <summary>Sends a call and ignores the response body.</summary>
-    public Task SendAsync(ApiRequest call, CancellationToken ct) => InTimeAsync(call, static (_, _) => Task.FromResult(true), ct);
+    public Task SendAsync(ApiRequest call, CancellationToken ct) => SendWithTimeoutAsync(call, static (_, _) => Task.FromResult(true), ct);
 
     /// <summary>Sends a call and returns the successful response with its body unread.</summary>
     public async Task<HttpExchange> OpenAsync(ApiRequest call, CancellationToken ct)
@@ -54,9 +54,9 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         HttpExchange? answer = null;
         try
         {
-            answer = await Guarded(call, HttpExchange.SendAsync(stream, request, ct));
+            answer = await TranslateErrorsAsync(call, HttpExchange.SendAsync(stream, request, ct));
             if (!answer.Response.IsSuccessStatusCode && answer.Status != 101)
-                throw await Guarded(call, ApiProblemTranslator.ReadAsync(answer, address, ct));
+                throw await TranslateErrorsAsync(call, ApiProblemTranslator.ReadAsync(answer, address, ct));
             return answer;
         }
         catch
@@ -70,7 +70,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     /// <summary>Reads server-sent events until the server ends the stream.</summary>
     /// <exception cref="IOException">The connection broke: resume after the last id.</exception>
-    public async IAsyncEnumerable<SseItem<string>> EventsAsync(
+    public async IAsyncEnumerable<SseItem<string>> ReadEventsAsync(
         string path, string? afterId, [EnumeratorCancellation] CancellationToken ct)
     {
         List<(string, string)> headers = [("Accept", EventStream)];
@@ -78,20 +78,20 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
             headers.Add(("Last-Event-ID", afterId));
         await using var answer = await OpenAsync(ApiRequest.Get(path) with { Headers = headers }, ct);
         if (!answer.ContentType.StartsWith(EventStream, StringComparison.OrdinalIgnoreCase))
-            throw CliException.OfStranger($"{target} did not return {path} as an event stream.");
+            throw CliException.CreateIncompatibleServerError($"{target} did not return {path} as an event stream.");
         await foreach (var item in SseParser.Create(answer.Body).EnumerateAsync(ct))
             yield return item;
     }
 
     /// <summary>Reads one JSON object per line until the server ends the stream.</summary>
-    public async IAsyncEnumerable<T> LinesAsync<T>(
+    public async IAsyncEnumerable<T> ReadLinesAsync<T>(
         string path, JsonTypeInfo<T> type, [EnumeratorCancellation] CancellationToken ct)
         where T : class
     {
         var call = ApiRequest.Get(path);
         await using var answer = await OpenAsync(call, ct);
         using var reader = new StreamReader(answer.Body, Encoding.UTF8);
-        while (await Guarded(call, reader.ReadLineAsync(ct).AsTask()) is { } line)
+        while (await TranslateErrorsAsync(call, reader.ReadLineAsync(ct).AsTask()) is { } line)
         {
             if (line.Length > 0 && JsonSerializer.Deserialize(line, type) is { } item)
                 yield return item;
@@ -112,7 +112,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         if (answer.Status != 101 || !answer.Response.Headers.Contains("Sec-WebSocket-Accept"))
         {
             await answer.DisposeAsync();
-            throw CliException.OfStranger($"{target} did not open {path} as a WebSocket.");
+            throw CliException.CreateIncompatibleServerError($"{target} did not open {path} as a WebSocket.");
         }
 
         return WebSocket.CreateFromStream(answer.Body, new WebSocketCreationOptions
@@ -123,16 +123,16 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         });
     }
 
-    private async Task<T> InTimeAsync<T>(ApiRequest call, Func<HttpExchange, CancellationToken, Task<T>> read, CancellationToken ct, TimeSpan? longer = null)
+    private async Task<T> SendWithTimeoutAsync<T>(ApiRequest call, Func<HttpExchange, CancellationToken, Task<T>> read, CancellationToken ct, TimeSpan? longer = null)
     {
         var deadline = longer ?? CallDeadline;
         try
         {
-            return await TimeoutRunner.WithinAsync(deadline, time, ReadWholeAsync, ct);
+            return await TimeoutRunner.RunAsync(deadline, time, ReadWholeAsync, ct);
         }
         catch (TimeoutException)
         {
-            throw Late(call, deadline);
+            throw CreateTimeoutError(call, deadline);
         }
         catch (OperationCanceledException e) when (ct.IsCancellationRequested && !call.OnlyReads)
         {
@@ -143,7 +143,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         async Task<T> ReadWholeAsync(CancellationToken token)
         {
             await using var answer = await OpenAsync(call, token);
-            return await Guarded(call, read(answer, token));
+            return await TranslateErrorsAsync(call, read(answer, token));
         }
     }
 
@@ -160,15 +160,15 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         try
         {
             return await JsonSerializer.DeserializeAsync(body, type, ct)
-                ?? throw CliException.OfStranger("The server sent an empty response where a body was expected.");
+                ?? throw CliException.CreateIncompatibleServerError("The server sent an empty response where a body was expected.");
         }
         catch (JsonException e)
         {
-            throw CliException.OfStranger($"Cannot read the server's response: {e.Message}", e);
+            throw CliException.CreateIncompatibleServerError($"Cannot read the server's response: {e.Message}", e);
         }
     }
 
-    private string AuthorizationOf(string token, ApiRequest call) =>
+    private string BuildAuthorization(string token, ApiRequest call) =>
         EncodedCredential.TryParse(token, out var key) && key.Kind == CredentialKind.AccessKey
             ? $"{RequestSignature.Sign(key, call.Method, call.Path, call.Body ?? [], time.GetUtcNow())}"
             : $"Bearer {token}";
@@ -178,7 +178,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         var request = HttpExchange.CreateRequest(call.Method, address is ApiAddress.Https https ? https.Authority : "localhost", call.Path);
         request.Headers.TryAddWithoutValidation("User-Agent", $"gantry/{ProductVersion.Text}");
         if (target.Token is { } token && (address is ApiAddress.Https || target.IsTokenFromEnvironment))
-            request.Headers.TryAddWithoutValidation("Authorization", AuthorizationOf(token, call));
+            request.Headers.TryAddWithoutValidation("Authorization", BuildAuthorization(token, call));
         if (call.Body is { } body)
             request.Content = new ByteArrayContent(body) { Headers = { ContentType = new("application/json") } };
         foreach (var (name, value) in call.Headers ?? [])
@@ -186,14 +186,14 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         return request;
     }
 
-    private CliException Late(ApiRequest call, TimeSpan deadline) =>
-        new(ExitCode.Unreachable, $"{target} did not respond within {deadline.TotalSeconds:0} s.", HintFor(call));
+    private CliException CreateTimeoutError(ApiRequest call, TimeSpan deadline) =>
+        new(ExitCode.Unreachable, $"{target} did not respond within {deadline.TotalSeconds:0} s.", GetHint(call));
 
-    private static string HintFor(ApiRequest call) => call.OnlyReads
+    private static string GetHint(ApiRequest call) => call.OnlyReads
         ? "Check the connection with gantry doctor, then retry."
         : "The change may or may not have been applied, so check before you retry. Run gantry doctor to check the connection to the server.";
 
-    private async Task<T> Guarded<T>(ApiRequest call, Task<T> reading)
+    private async Task<T> TranslateErrorsAsync<T>(ApiRequest call, Task<T> reading)
     {
         try
         {
@@ -201,7 +201,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         }
         catch (IOException e)
         {
-            throw new CliException(ExitCode.Unreachable, $"Connection to {target} lost: {e.Message.TrimEnd('.')}.", HintFor(call), e);
+            throw new CliException(ExitCode.Unreachable, $"Connection to {target} lost: {e.Message.TrimEnd('.')}.", GetHint(call), e);
         }
     }
 }

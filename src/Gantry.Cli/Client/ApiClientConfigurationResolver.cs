@@ -9,43 +9,43 @@ namespace Gantry.Cli.Client;
 /// </summary>
 internal static class ApiClientConfigurationResolver
 {
-    public static ApiClientConfiguration Of(string? host, string? context, Func<string, string?> variable)
+    public static ApiClientConfiguration Resolve(string? host, string? context, Func<string, string?> variable)
     {
         if (host is not null && context is not null)
-            throw CliException.Usage("--host and --context cannot be used together.");
+            throw CliException.CreateUsageError("--host and --context cannot be used together.");
         if (host is null && context is null)
         {
             host = variable("GANTRY_HOST") is { Length: > 0 } named ? named : null;
             context = host is null && variable("GANTRY_CONTEXT") is { Length: > 0 } chosen ? chosen : null;
         }
 
-        var target = host is not null ? OfHost(host, variable) : OfContext(context, variable);
+        var target = host is not null ? FromHost(host, variable) : FromContext(context, variable);
         if (variable("GANTRY_TOKEN") is { Length: > 0 } token)
             target = target with { Token = token, IsTokenFromEnvironment = true };
         if (target.Token?.Any(c => c is <= ' ' or > '~') == true)
-            throw CliException.Usage("The token contains invalid characters.", "Copy the complete token without line breaks. Store it in a context with gantry context add --token-file, or set GANTRY_TOKEN.");
+            throw CliException.CreateUsageError("The token contains invalid characters.", "Copy the complete token without line breaks. Store it in a context with gantry context add --token-file, or set GANTRY_TOKEN.");
         return target;
     }
 
-    private static ApiClientConfiguration OfHost(string host, Func<string, string?> variable)
+    private static ApiClientConfiguration FromHost(string host, Func<string, string?> variable)
     {
         var address = ApiAddress.Parse(host);
         if (address is ApiAddress.UnixSocketAddress)
             return new ApiClientConfiguration([address]);
 
         // A context with the same address provides the CA and token, so that --host alone is enough.
-        var file = CliContextFile.Of(variable);
+        var file = CliContextFile.FromEnvironment(variable);
         var known = file.Load().Contexts.FirstOrDefault(c => c.Addresses.Any(a => IsSame(a, address)));
-        var named = AuthorityFrom(variable);
+        var named = ReadAuthority(variable);
         return new ApiClientConfiguration([address], known?.Token, named ?? known?.CertificateAuthority)
         {
-            KeepAuthority = named is null ? Keeping(file, known) : null,
+            KeepAuthority = named is null ? CreateAuthoritySaver(file, known) : null,
         };
     }
 
-    private static ApiClientConfiguration OfContext(string? name, Func<string, string?> variable)
+    private static ApiClientConfiguration FromContext(string? name, Func<string, string?> variable)
     {
-        var file = CliContextFile.Of(variable);
+        var file = CliContextFile.FromEnvironment(variable);
         var contexts = file.Load();
         name ??= contexts.Current;
         if (name is null)
@@ -56,16 +56,16 @@ internal static class ApiClientConfigurationResolver
             "List contexts with: gantry context ls");
         if (context.Addresses.Count == 0)
             throw new CliException(ExitCode.Error, $"Context '{name}' in {file.Path} has no address.", $"Set one with: gantry context update {name} --address https://HOST");
-        return context.ToTarget() with { KeepAuthority = Keeping(file, context) };
+        return context.ToTarget() with { KeepAuthority = CreateAuthoritySaver(file, context) };
     }
 
-    private static Action<string>? Keeping(CliContextFile file, CliContextFileEntry? context) =>
+    private static Action<string>? CreateAuthoritySaver(CliContextFile file, CliContextFileEntry? context) =>
         context?.CertificateAuthority is { } before ? next => file.Save(file.Load().WithAuthority(before, next)) : null;
 
     private static bool IsSame(string text, ApiAddress address) =>
         text.Contains("://", StringComparison.Ordinal) && ApiAddress.Parse(text) == address;
 
-    private static string? AuthorityFrom(Func<string, string?> variable)
+    private static string? ReadAuthority(Func<string, string?> variable)
     {
         if (variable("GANTRY_CA_FILE") is not { Length: > 0 } path)
             return null;

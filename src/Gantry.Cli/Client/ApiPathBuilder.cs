@@ -8,14 +8,14 @@ internal static class ApiPathBuilder
     private const string Root = "/v1";
 
     /// <summary><c>/v1/first/second…</c></summary>
-    public static string Of(params ReadOnlySpan<string> segments)
+    public static string Build(params ReadOnlySpan<string> segments)
     {
         var path = new StringBuilder(Root);
         foreach (var segment in segments)
         {
             // Segments of dots would be normalized on the way and change the path.
             var isDots = segment is "." or "..";
-            path.Append('/').Append(isDots ? segment.Replace(".", "%2E") : Escaped(segment));
+            path.Append('/').Append(isDots ? segment.Replace(".", "%2E") : Escape(segment));
         }
 
         return path.ToString();
@@ -38,7 +38,7 @@ internal static class ApiPathBuilder
     }
 
     // Most segments need no escaping, and initializing the runtime's escaping takes longer than a short command's call.
-    private static string Escaped(string segment)
+    private static string Escape(string segment)
     {
         foreach (var c in segment)
         {
@@ -49,5 +49,5 @@ internal static class ApiPathBuilder
         return segment;
     }
 
-    public static string? Flag(bool value) => value ? "true" : null;
+    public static string? FormatFlag(bool value) => value ? "true" : null;
 }

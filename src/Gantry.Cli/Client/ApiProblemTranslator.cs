@@ -18,7 +18,7 @@ internal static class ApiProblemTranslator
                 var problem = await JsonSerializer.DeserializeAsync(
                     new LengthLimitedStream(answer.Body, MaxProblemLength), ApiJsonContext.Default.ApiProblem, ct);
                 if (problem is not null)
-                    return Of(problem);
+                    return ToException(problem);
             }
             catch (JsonException)
             {
@@ -27,19 +27,19 @@ internal static class ApiProblemTranslator
         }
 
         return new CliException(
-            ExitCodeOf(code: null, answer.Status),
+            GetExitCode(code: null, answer.Status),
             $"{address} returned status {answer.Status} without an error message.",
             "Check that this is a Gantry server with the same version as this client: gantry version");
     }
 
-    public static CliException Of(ApiProblem problem) =>
-        new(ExitCodeOf(problem.Code, problem.Status), problem.Detail, HintFor(problem))
+    public static CliException ToException(ApiProblem problem) =>
+        new(GetExitCode(problem.Code, problem.Status), problem.Detail, GetHint(problem))
         {
             Details = [.. (problem.Problems ?? []).SelectMany(p => p.TrimEnd('\n').Split('\n'))],
             Code = problem.Code,
         };
 
-    private static int ExitCodeOf(string? code, int status) => code switch
+    private static int GetExitCode(string? code, int status) => code switch
     {
         "usage_error" => ExitCode.Usage,
         "invalid_compose" => ExitCode.Validation,
@@ -56,7 +56,7 @@ internal static class ApiProblemTranslator
         },
     };
 
-    private static string? HintFor(ApiProblem problem) => problem.Code switch
+    private static string? GetHint(ApiProblem problem) => problem.Code switch
     {
         "unauthorized" => "Log in again with gantry login. If GANTRY_TOKEN is set, that token is used instead of the login.",
 

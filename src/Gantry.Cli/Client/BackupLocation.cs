@@ -22,7 +22,7 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
         if (IsStandardStream)
         {
             if (environment.OutIsTerminal)
-                throw CliException.Usage("A backup cannot be written to a terminal.", "Specify a file, or redirect the output.");
+                throw CliException.CreateUsageError("A backup cannot be written to a terminal.", "Specify a file, or redirect the output.");
             await write(environment.OutBytes);
             return;
         }

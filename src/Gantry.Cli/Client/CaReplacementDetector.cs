@@ -17,11 +17,11 @@ internal static class CaReplacementDetector
     /// <param name="pem">The known CAs.</param>
     public static bool IsOfAnother(X509Certificate2 server, string pem)
     {
-        if (IssuerKeyOf(server) is not { } issuer)
+        if (GetIssuerKeyId(server) is not { } issuer)
             return false;
         var known = new X509Certificate2Collection();
         known.ImportFromPem(pem);
-        return known.All(authority => KeyOf(authority) is { } key && !key.AsSpan().SequenceEqual(issuer.Span));
+        return known.All(authority => GetSubjectKeyId(authority) is { } key && !key.AsSpan().SequenceEqual(issuer.Span));
     }
 
     /// <param name="connection">A separate connection to the same server, verified in the same way.</param>
@@ -47,13 +47,13 @@ internal static class CaReplacementDetector
 
     private static bool HasSigned(X509Certificate2 authority, X509Certificate2 server)
     {
-        using var chain = new X509Chain { ChainPolicy = ClusterCertificateValidator.PolicyOf([authority]) };
+        using var chain = new X509Chain { ChainPolicy = ClusterCertificateValidator.CreatePolicy([authority]) };
         return chain.Build(server);
     }
 
-    private static ReadOnlyMemory<byte>? IssuerKeyOf(X509Certificate2 certificate) =>
+    private static ReadOnlyMemory<byte>? GetIssuerKeyId(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier;
 
-    private static byte[]? KeyOf(X509Certificate2 authority) =>
+    private static byte[]? GetSubjectKeyId(X509Certificate2 authority) =>
         authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes.ToArray();
 }

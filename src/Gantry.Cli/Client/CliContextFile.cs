@@ -14,7 +14,7 @@ internal sealed class CliContextFile(string path)
 
     public string Path => path;
 
-    public static CliContextFile Of(Func<string, string?> variable)
+    public static CliContextFile FromEnvironment(Func<string, string?> variable)
     {
         if (variable("GANTRY_CONFIG") is { Length: > 0 } named)
             return new CliContextFile(named);

@@ -18,8 +18,8 @@ internal sealed class CliContextFileReader(string path)
         foreach (var line in text.ReplaceLineEndings("\n").Split('\n'))
         {
             _line++;
-            if (!TakeAuthority(line) && !IsSilent(line) && !TakeTop(line) && !TakeMember(line))
-                throw NotUnderstood();
+            if (!TryReadAuthority(line) && !IsSilent(line) && !TryReadTopLevel(line) && !TryReadMember(line))
+                throw CreateParseError();
         }
 
         return new CliContextFileContent(_current, _contexts);
@@ -28,7 +28,7 @@ internal sealed class CliContextFileReader(string path)
     private static bool IsSilent(string line) =>
         line.Trim().Length == 0 || line.TrimStart().StartsWith('#') || line is "contexts:" or "contexts: []";
 
-    private bool TakeAuthority(string line)
+    private bool TryReadAuthority(string line)
     {
         _isInAuthority = _isInAuthority && line.StartsWith(AuthorityIndent, StringComparison.Ordinal);
         if (!_isInAuthority)
@@ -38,26 +38,26 @@ internal sealed class CliContextFileReader(string path)
         return true;
     }
 
-    private bool TakeTop(string line)
+    private bool TryReadTopLevel(string line)
     {
-        if (After("current: ", line) is { } current)
-            _current = Unquoted(current);
-        else if (After("  - name: ", line) is { } name)
-            _contexts.Add(new CliContextFileEntry(Unquoted(name), []));
+        if (StripPrefix("current: ", line) is { } current)
+            _current = Unquote(current);
+        else if (StripPrefix("  - name: ", line) is { } name)
+            _contexts.Add(new CliContextFileEntry(Unquote(name), []));
         else
             return false;
         return true;
     }
 
-    private bool TakeMember(string line)
+    private bool TryReadMember(string line)
     {
         if (_contexts.Count == 0)
             return false;
         var last = _contexts[^1];
-        if (After("      - ", line) is { } address)
-            _contexts[^1] = last with { Addresses = [.. last.Addresses, Unquoted(address)] };
-        else if (After("    token: ", line) is { } token)
-            _contexts[^1] = last with { Token = Unquoted(token) };
+        if (StripPrefix("      - ", line) is { } address)
+            _contexts[^1] = last with { Addresses = [.. last.Addresses, Unquote(address)] };
+        else if (StripPrefix("    token: ", line) is { } token)
+            _contexts[^1] = last with { Token = Unquote(token) };
         else if (line == "    ca: |")
             _isInAuthority = true;
         else
@@ -65,10 +65,10 @@ internal sealed class CliContextFileReader(string path)
         return true;
     }
 
-    private static string? After(string start, string line) =>
+    private static string? StripPrefix(string start, string line) =>
         line.StartsWith(start, StringComparison.Ordinal) ? line[start.Length..] : null;
 
-    private string Unquoted(string value)
+    private string Unquote(string value)
     {
         value = value.Trim();
         if (!value.StartsWith('"'))
@@ -80,11 +80,11 @@ internal sealed class CliContextFileReader(string path)
         }
         catch (JsonException)
         {
-            throw NotUnderstood();
+            throw CreateParseError();
         }
     }
 
-    private CliException NotUnderstood() => new(
+    private CliException CreateParseError() => new(
         ExitCode.Error,
         $"{path}:{_line}: cannot parse this line.",
         "This file is managed by gantry context. Move it away to start with a new one.");

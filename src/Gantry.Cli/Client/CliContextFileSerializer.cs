@@ -16,16 +16,16 @@ internal static class CliContextFileSerializer
     {
         var text = new StringBuilder(Header);
         if (set.Current is { } current)
-            text.Append("current: ").Append(Quoted(current)).Append('\n');
+            text.Append("current: ").Append(Quote(current)).Append('\n');
         if (set.Contexts.Count > 0)
             text.Append("contexts:\n");
         foreach (var context in set.Contexts)
         {
-            text.Append("  - name: ").Append(Quoted(context.Name)).Append("\n    addresses:\n");
+            text.Append("  - name: ").Append(Quote(context.Name)).Append("\n    addresses:\n");
             foreach (var address in context.Addresses)
-                text.Append("      - ").Append(Quoted(address)).Append('\n');
+                text.Append("      - ").Append(Quote(address)).Append('\n');
             if (context.Token is { } token)
-                text.Append("    token: ").Append(Quoted(token)).Append('\n');
+                text.Append("    token: ").Append(Quote(token)).Append('\n');
             if (context.CertificateAuthority is { } authority)
             {
                 text.Append("    ca: |\n");
@@ -40,7 +40,7 @@ internal static class CliContextFileSerializer
     /// <exception cref="CliException">A line is invalid; the message quotes it.</exception>
     public static CliContextFileContent Parse(string text, string path) => new CliContextFileReader(path).Read(text);
 
-    private static string Quoted(string value)
+    private static string Quote(string value)
     {
         var isPlain = value.Length > 0 && char.IsAsciiLetter(value[0]) &&
             value.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/' or ':') &&

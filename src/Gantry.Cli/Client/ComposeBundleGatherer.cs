@@ -27,10 +27,10 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
     {
         // If this .env names the compose files, the .env in their folder is read after it.
         var givenEnvFiles = source.EnvFiles.Count > 0 ? source.EnvFiles : Split(environment.Variable(EnvFilesVariable), ",");
-        var near = ProjectFolder(source, source.Files);
+        var near = ResolveProjectFolder(source, source.Files);
         await (givenEnvFiles.Count > 0 ? ReadEnvFilesAsync(givenEnvFiles, ct) : ReadDotenvAsync(near, ct));
-        var paths = Paths(source, near);
-        var folder = ProjectFolder(source, paths);
+        var paths = ResolvePaths(source, near);
+        var folder = ResolveProjectFolder(source, paths);
         if (givenEnvFiles.Count == 0 && folder != near)
             await ReadDotenvAsync(folder, ct);
 
@@ -39,9 +39,9 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
             files.Add(new BundleFile(path, await ReadComposeAsync(path, ct)));
         var needed = new ReferencedFileReader(folder, source.AllowsOutside, Find, _envFiles);
         await needed.GatherAsync(files, ct);
-        var bundle = new Bundle(files, needed.Files, needed.Variables, ProfilesOf(source)) { ProjectDirectory = folder };
+        var bundle = new Bundle(files, needed.Files, needed.Variables, ResolveProfiles(source)) { ProjectDirectory = folder };
         var reading = ComposeReader.Read(source.StackName ?? NameFromVariables, bundle, needed.Texts);
-        return new GatheredComposeBundle(NameOf(source, reading), bundle, reading, _notes);
+        return new GatheredComposeBundle(ResolveStackName(source, reading), bundle, reading, _notes);
     }
 
     /// <summary>
@@ -53,33 +53,33 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
         var gathered = await GatherAsync(source, ct);
         if (gathered.Reading is not ComposeReadResult.ValidStack accepted)
             return gathered;
-        var hosts = accepted.Stack.Services.SelectMany(s => s.Container.GetImages()).Select(ImageReferenceParser.HostOf).Distinct().ToList();
-        var logins = await new DockerLoginReader(environment).ForAsync(hosts, ct);
-        var contents = Contents(source, gathered);
+        var hosts = accepted.Stack.Services.SelectMany(s => s.Container.GetImages()).Select(ImageReferenceParser.GetRegistryHost).Distinct().ToList();
+        var logins = await new DockerLoginReader(environment).ReadLoginsAsync(hosts, ct);
+        var contents = CreateSecretReader(source, gathered);
         var bundle = gathered.Bundle with
         {
             Files = [.. gathered.Bundle.Files, .. await contents.ReadAsync(accepted.Stack, ct)],
-            Variables = gathered.Bundle.Variables.Over(contents.Variables(accepted.Stack)),
+            Variables = gathered.Bundle.Variables.Merge(contents.ReadVariables(accepted.Stack)),
             RegistryLogins = logins,
         };
         return gathered with { Bundle = bundle };
     }
 
     /// <returns>One sentence for each config or secret whose value a deploy could not read.</returns>
-    public IReadOnlyList<string> ContentProblems(ComposeFileOptions source, GatheredComposeBundle gathered) =>
-        gathered.Reading is ComposeReadResult.ValidStack accepted ? [.. Contents(source, gathered).Problems(accepted.Stack)] : [];
+    public IReadOnlyList<string> FindContentProblems(ComposeFileOptions source, GatheredComposeBundle gathered) =>
+        gathered.Reading is ComposeReadResult.ValidStack accepted ? [.. CreateSecretReader(source, gathered).FindProblems(accepted.Stack)] : [];
 
-    private SecretFileReader Contents(ComposeFileOptions source, GatheredComposeBundle gathered) => new(gathered.Bundle.ProjectDirectory!, source.AllowsOutside, Find);
+    private SecretFileReader CreateSecretReader(ComposeFileOptions source, GatheredComposeBundle gathered) => new(gathered.Bundle.ProjectDirectory!, source.AllowsOutside, Find);
 
-    private IReadOnlyList<string> Paths(ComposeFileOptions source, string folder)
+    private IReadOnlyList<string> ResolvePaths(ComposeFileOptions source, string folder)
     {
         if (source.Files.Count > 0)
             return source.Files;
         var separator = Find(SeparatorVariable) is { Length: > 0 } given ? given : Path.PathSeparator.ToString();
-        return Split(Find(FilesVariable), separator) is { Count: > 0 } named ? named : DefaultComposeFileNames.In(folder, _notes.Add);
+        return Split(Find(FilesVariable), separator) is { Count: > 0 } named ? named : DefaultComposeFileNames.Find(folder, _notes.Add);
     }
 
-    private string ProjectFolder(ComposeFileOptions source, IReadOnlyList<string> files)
+    private string ResolveProjectFolder(ComposeFileOptions source, IReadOnlyList<string> files)
     {
         var first = files.FirstOrDefault(f => f != DefaultComposeFileNames.StandardInput);
         var beside = first is null ? null : Path.GetDirectoryName(Path.GetFullPath(first, environment.WorkingDirectory));
@@ -131,7 +131,7 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
     {
         null or "" or "0" or "f" or "F" or "false" or "FALSE" or "False" => false,
         "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
-        var other => throw CliException.Usage($"{variable} must be true or false, but it is '{other}'."),
+        var other => throw CliException.CreateUsageError($"{variable} must be true or false, but it is '{other}'."),
     };
 
     private static List<string> Split(string? text, string separator) => [.. (text ?? "").Split(separator, StringSplitOptions.RemoveEmptyEntries)];
@@ -140,12 +140,12 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
 
     private string? NameFromVariables => Find(ProjectNameVariable) is { Length: > 0 } name ? name : null;
 
-    private IReadOnlyList<string> ProfilesOf(ComposeFileOptions source) => source.Profiles.Count > 0
+    private IReadOnlyList<string> ResolveProfiles(ComposeFileOptions source) => source.Profiles.Count > 0
         ? source.Profiles
         : Find(ProfilesVariable)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     // If the stack's name is known, let the server decide: it may be newer and support what this client does not.
-    private string? NameOf(ComposeFileOptions source, ComposeReadResult reading) =>
+    private string? ResolveStackName(ComposeFileOptions source, ComposeReadResult reading) =>
         reading is ComposeReadResult.ValidStack accepted ? accepted.Stack.Name : source.StackName ?? NameFromVariables;
 }
 

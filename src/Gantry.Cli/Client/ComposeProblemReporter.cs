@@ -7,9 +7,9 @@ namespace Gantry.Cli.Client;
 /// <summary>Reports why compose files were rejected, with the lines concerned.</summary>
 internal static class ComposeProblemReporter
 {
-    public static CliException Of(ComposeReadResult.ValidationFailure refused, Bundle bundle) => Of(refused.Problems, bundle);
+    public static CliException ToException(ComposeReadResult.ValidationFailure refused, Bundle bundle) => ToException(refused.Problems, bundle);
 
-    public static CliException Of(IReadOnlyList<ComposeProblem> problems, Bundle bundle)
+    public static CliException ToException(IReadOnlyList<ComposeProblem> problems, Bundle bundle)
     {
         var errors = problems.Count(p => p.Severity == ProblemSeverity.Error);
         var count = errors switch { 0 => "are warnings", 1 => "is an error", _ => $"are {errors} errors" };

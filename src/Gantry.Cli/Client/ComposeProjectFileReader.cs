@@ -38,7 +38,7 @@ internal static class ComposeProjectFileReader
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw CliException.Usage($"The {kind} {shown} does not exist.", $"The file was expected at {path}.");
+            throw CliException.CreateUsageError($"The {kind} {shown} does not exist.", $"The file was expected at {path}.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

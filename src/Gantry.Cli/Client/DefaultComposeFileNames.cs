@@ -13,21 +13,21 @@ internal static class DefaultComposeFileNames
 
     /// <summary>Finds the compose file in the folder or its nearest parent, and its override file if there is one.</summary>
     /// <param name="warn">Called for files that are ignored because another one takes precedence.</param>
-    public static IReadOnlyList<string> In(string folder, Action<string> warn)
+    public static IReadOnlyList<string> Find(string folder, Action<string> warn)
     {
         for (var place = new DirectoryInfo(folder); place is not null; place = place.Parent)
         {
-            if (One(place.FullName, Names, warn) is not { } found)
+            if (FindInFolder(place.FullName, Names, warn) is not { } found)
                 continue;
-            return One(place.FullName, Overrides, warn) is { } additional ? [found, additional] : [found];
+            return FindInFolder(place.FullName, Overrides, warn) is { } additional ? [found, additional] : [found];
         }
 
-        throw CliException.Usage(
+        throw CliException.CreateUsageError(
             $"No compose file found in {folder} or its parent directories.",
             $"Specify a file with -f FILE, or create {Names[0]}.");
     }
 
-    private static string? One(string folder, IEnumerable<string> names, Action<string> warn)
+    private static string? FindInFolder(string folder, IEnumerable<string> names, Action<string> warn)
     {
         var found = names.Where(n => File.Exists(Path.Combine(folder, n))).ToList();
         if (found.Count > 1)

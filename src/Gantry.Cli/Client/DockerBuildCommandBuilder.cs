@@ -21,21 +21,21 @@ internal sealed class DockerBuildCommandBuilder(string folder, IReadOnlyDictiona
     private const string Insecure = "security.insecure";
 
     /// <param name="image">The tag for the image.</param>
-    public IReadOnlyList<string> Of(BuildSpec build, string image)
+    public IReadOnlyList<string> Build(BuildSpec build, string image)
     {
         var arguments = new List<string> { "build" };
         foreach (var name in build.Tags.Prepend(image))
             arguments.AddRange(["--tag", name]);
-        if (DockerfileOf(build) is { } dockerfile)
+        if (ResolveDockerfile(build) is { } dockerfile)
             arguments.AddRange(["--file", dockerfile]);
         arguments.AddRange(build.Args.SelectMany(a => (string[])["--build-arg", a.Value is { } value ? $"{a.Key}={value}" : a.Key]));
         arguments.AddRange(build.Labels.SelectMany(l => (string[])["--label", $"{l.Key}={l.Value}"]));
         arguments.AddRange(build.CacheFrom.SelectMany(c => (string[])["--cache-from", c]));
         arguments.AddRange(build.CacheTo.SelectMany(c => (string[])["--cache-to", c]));
-        arguments.AddRange(build.AdditionalContexts.SelectMany(c => (string[])["--build-context", $"{c.Key}={FurtherContextOf(c.Value)}"]));
+        arguments.AddRange(build.AdditionalContexts.SelectMany(c => (string[])["--build-context", $"{c.Key}={ResolveAdditionalContext(c.Value)}"]));
         arguments.AddRange(build.ExtraHosts.SelectMany(h => (string[])["--add-host", h]));
         arguments.AddRange(build.Ulimits.SelectMany(u => (string[])["--ulimit", string.Create(CultureInfo.InvariantCulture, $"{u.Name}={u.Soft}:{u.Hard}")]));
-        arguments.AddRange(build.Secrets.SelectMany(s => (string[])["--secret", SecretOf(s)]));
+        arguments.AddRange(build.Secrets.SelectMany(s => (string[])["--secret", FormatSecret(s)]));
         arguments.AddRange(build.Ssh.SelectMany(s => (string[])["--ssh", s]));
         if (build.Platforms.Count > 0)
             arguments.AddRange(["--platform", string.Join(',', build.Platforms)]);
@@ -51,10 +51,10 @@ internal sealed class DockerBuildCommandBuilder(string folder, IReadOnlyDictiona
             arguments.Add("--no-cache");
         arguments.AddRange(build.NoCacheFilter.SelectMany(s => (string[])["--no-cache-filter", s]));
         arguments.AddRange(build.Entitlements.Concat(build.Privileged ? [Insecure] : []).Distinct().SelectMany(e => (string[])["--allow", e]));
-        arguments.AddRange(Attested("--provenance", build.Provenance).Concat(Attested("--sbom", build.Sbom)));
+        arguments.AddRange(FormatAttestation("--provenance", build.Provenance).Concat(FormatAttestation("--sbom", build.Sbom)));
 
         // After -- comes the context, which may start with a dash.
-        arguments.AddRange(["--", ContextOf(build.Context)]);
+        arguments.AddRange(["--", ResolveContext(build.Context)]);
         return arguments;
     }
 
@@ -63,21 +63,21 @@ internal sealed class DockerBuildCommandBuilder(string folder, IReadOnlyDictiona
         build.Secrets.Count > 0 || build.Ssh.Count > 0 || build.CacheTo.Count > 0 || build.AdditionalContexts.Count > 0
         || build.Privileged || build.Entitlements.Count > 0 || build.NoCacheFilter.Count > 0 || (build.Provenance ?? build.Sbom) is not null;
 
-    private static string[] Attested(string option, string? how) => how is null ? [] : [$"{option}={how}"];
+    private static string[] FormatAttestation(string option, string? how) => how is null ? [] : [$"{option}={how}"];
 
-    private string? DockerfileOf(BuildSpec build)
+    private string? ResolveDockerfile(BuildSpec build)
     {
         if (build.DockerfileInline is not null)
             return Inline;
-        return build.Dockerfile is { } file && !RemoteComposePathDetector.Is(build.Context) ? Path.Combine(ContextOf(build.Context), file) : build.Dockerfile;
+        return build.Dockerfile is { } file && !RemoteComposePathDetector.Is(build.Context) ? Path.Combine(ResolveContext(build.Context), file) : build.Dockerfile;
     }
 
-    private string FurtherContextOf(string context) =>
-        BuildSpec.ServiceOf(context) is { } service ? $"docker-image://{images[service]}" : ContextOf(context);
+    private string ResolveAdditionalContext(string context) =>
+        BuildSpec.GetContextService(context) is { } service ? $"docker-image://{images[service]}" : ResolveContext(context);
 
-    private string ContextOf(string context) => RemoteComposePathDetector.Is(context) ? context : Path.GetFullPath(context, folder);
+    private string ResolveContext(string context) => RemoteComposePathDetector.Is(context) ? context : Path.GetFullPath(context, folder);
 
-    private string SecretOf(BuildSecret secret)
+    private string FormatSecret(BuildSecret secret)
     {
         var declared = secrets[secret.Source];
         return declared.File is { } file ? $"id={secret.Id},src={Path.GetFullPath(file, folder)}" : $"id={secret.Id},env={declared.Environment}";

@@ -30,7 +30,7 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
         try
         {
             using var process = Process.Start(start) ?? throw new Win32Exception("it did not start");
-            return await TalkAsync(process, server, ct);
+            return await QueryHelperAsync(process, server, ct);
         }
         catch (Exception e) when (e is Win32Exception or IOException)
         {
@@ -41,7 +41,7 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
     private static string? Find(string path, string program) =>
         path.Split(':', StringSplitOptions.RemoveEmptyEntries).Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
 
-    private static async Task AskAsync(StreamWriter input, string server, CancellationToken ct)
+    private static async Task WriteRequestAsync(StreamWriter input, string server, CancellationToken ct)
     {
         try
         {
@@ -54,13 +54,13 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
         }
     }
 
-    private async Task<(DockerCredential?, string?)> TalkAsync(Process process, string server, CancellationToken ct)
+    private async Task<(DockerCredential?, string?)> QueryHelperAsync(Process process, string server, CancellationToken ct)
     {
         using var patience = new CancellationTokenSource(Patience, environment.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         try
         {
-            await AskAsync(process.StandardInput, server, both.Token);
+            await WriteRequestAsync(process.StandardInput, server, both.Token);
             var said = process.StandardError.ReadToEndAsync(both.Token);
             var output = await process.StandardOutput.ReadToEndAsync(both.Token);
             await process.WaitForExitAsync(both.Token);

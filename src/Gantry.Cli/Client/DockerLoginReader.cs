@@ -17,7 +17,7 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
 
     private readonly Printer _printer = new(environment);
 
-    public async Task<IReadOnlyList<RegistryLogin>> ForAsync(IReadOnlyList<string> hosts, CancellationToken ct)
+    public async Task<IReadOnlyList<RegistryLogin>> ReadLoginsAsync(IReadOnlyList<string> hosts, CancellationToken ct)
     {
         var config = await ReadConfigAsync(ct);
         var logins = new List<RegistryLogin>();
@@ -45,23 +45,23 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
         {
-            _printer.Warning($"Cannot read {path}, so your Docker registry logins are not sent to the cluster: {e.Message}");
+            _printer.WriteWarning($"Cannot read {path}, so your Docker registry logins are not sent to the cluster: {e.Message}");
             return DockerConfigFile.Empty;
         }
     }
 
     private async Task<RegistryLogin?> FindAsync(DockerConfigFile config, string host, CancellationToken ct)
     {
-        var helper = config.CredHelpers?.FirstOrDefault(h => HostOf(h.Key) == host).Value ?? config.CredsStore;
+        var helper = config.CredHelpers?.FirstOrDefault(h => ParseHost(h.Key) == host).Value ?? config.CredsStore;
         if (helper is { Length: > 0 } && await RunHelperAsync(helper, host, ct) is { } kept)
             return kept;
 
-        var found = config.Auths?.FirstOrDefault(a => HostOf(a.Key) == host).Value;
-        return found is null ? null : LoginOf(host, found);
+        var found = config.Auths?.FirstOrDefault(a => ParseHost(a.Key) == host).Value;
+        return found is null ? null : ToLogin(host, found);
     }
 
     /// <summary>Returns the registry host of a key, which is a host or a URL from the first registry protocol.</summary>
-    private static string HostOf(string key)
+    private static string ParseHost(string key)
     {
         var scheme = key.IndexOf("://", StringComparison.Ordinal);
         var rest = scheme < 0 ? key : key[(scheme + 3)..];
@@ -69,7 +69,7 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
         return host is "index.docker.io" or "registry-1.docker.io" ? DockerHub : host;
     }
 
-    private RegistryLogin? LoginOf(string host, DockerConfigAuth auth)
+    private RegistryLogin? ToLogin(string host, DockerConfigAuth auth)
     {
         var (username, password) = (auth.Username, auth.Password);
         if (auth.Auth is { Length: > 0 } encoded)
@@ -81,7 +81,7 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
             }
             catch (FormatException)
             {
-                _printer.Warning($"Your Docker login for {host} is invalid and is not sent to the cluster. Run docker login {host} again.");
+                _printer.WriteWarning($"Your Docker login for {host} is invalid and is not sent to the cluster. Run docker login {host} again.");
                 return null;
             }
         }
@@ -96,7 +96,7 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
     {
         var answer = await new DockerCredentialStoreReader(helper, environment).GetAsync(host == DockerHub ? DockerHubKey : host, ct);
         if (answer.Problem is { } problem)
-            _printer.Warning($"Your Docker login for {host} is not sent to the cluster: {problem}");
+            _printer.WriteWarning($"Your Docker login for {host} is not sent to the cluster: {problem}");
         return answer.Credential is not { Username: { } username, Secret: { } secret }
             ? null
             : username == TokenUser ? new RegistryLogin(host, "", "", secret) : new RegistryLogin(host, username, secret);

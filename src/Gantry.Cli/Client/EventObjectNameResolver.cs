@@ -11,24 +11,24 @@ internal sealed class EventObjectNameResolver(ApiClient api)
     private Dictionary<string, string> _tasks = [];
 
     /// <summary>Fetches names from the server if an event has an unknown node.</summary>
-    public async Task LearnAsync(IReadOnlyList<EventItem> events, CancellationToken ct)
+    public async Task LoadNamesAsync(IReadOnlyList<EventItem> events, CancellationToken ct)
     {
         if (_nodes is not null && events.All(e => e.Event.NodeId is not { } node || _nodes.ContainsKey(node.ToString())))
             return;
 
-        var nodes = await NodesAsync(ct);
-        var tasks = await api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("all", "true")), ApiJsonContext.Default.ListResponseTaskItem, ct);
+        var nodes = await FetchNodesAsync(ct);
+        var tasks = await api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("all", "true")), ApiJsonContext.Default.ListResponseTaskItem, ct);
         _nodes = nodes.ToDictionary(n => n.Id.ToString(), n => n.Name);
         _tasks = tasks.Items.ToDictionary(t => t.Id.ToString(), t => t.Name);
         foreach (var gone in events.Select(e => e.Event.NodeId?.ToString()).OfType<string>())
             _nodes.TryAdd(gone, "");
     }
 
-    private async Task<IReadOnlyList<NodeItem>> NodesAsync(CancellationToken ct)
+    private async Task<IReadOnlyList<NodeItem>> FetchNodesAsync(CancellationToken ct)
     {
         try
         {
-            return (await api.GetAsync(ApiPathBuilder.Of("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)).Items;
+            return (await api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)).Items;
         }
         catch (CliException refused) when (refused.ExitCode == ExitCode.Unauthorised)
         {
@@ -37,11 +37,11 @@ internal sealed class EventObjectNameResolver(ApiClient api)
         }
     }
 
-    public IEnumerable<string> OfNode(ClusterEvent told) =>
+    public IEnumerable<string> GetNodeNames(ClusterEvent told) =>
         told.NodeId is { } id && _nodes?.GetValueOrDefault(id.ToString()) is { Length: > 0 } name ? [name] : [];
 
     /// <returns>Includes the task's name in the event itself, which remains when the server has deleted the task.</returns>
-    public IEnumerable<string> OfTask(ClusterEvent told)
+    public IEnumerable<string> GetTaskNames(ClusterEvent told)
     {
         if (told.TaskId is not { } id)
             return [];

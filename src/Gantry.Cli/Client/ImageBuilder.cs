@@ -20,18 +20,18 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
     {
         var arguments = new DockerBuildCommandBuilder(folder, stack.Secrets.ToDictionary(s => s.Name), stack.Services.ToDictionary(s => s.Name, s => s.Container.Image));
         var ids = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var service in InOrder(stack.Services))
+        foreach (var service in SortByDependencies(stack.Services))
             ids[service.Name] = await BuildAsync(service.Name, service.Build!, service.Container.Image, arguments, folder, ct);
 
         return ids;
     }
 
     /// <summary>Sorts services by their dependencies. Pure. Cycles were already rejected when the file was read.</summary>
-    internal static IReadOnlyList<ServiceSpec> InOrder(IReadOnlyList<ServiceSpec> services)
+    internal static IReadOnlyList<ServiceSpec> SortByDependencies(IReadOnlyList<ServiceSpec> services)
     {
         var left = services.Where(s => s.Build is not null).ToList();
         var ordered = new List<ServiceSpec>();
-        while (left.Find(s => !s.Build!.AdditionalContexts.Values.Select(BuildSpec.ServiceOf).Any(n => left.Exists(o => o.Name == n))) is { } next)
+        while (left.Find(s => !s.Build!.AdditionalContexts.Values.Select(BuildSpec.GetContextService).Any(n => left.Exists(o => o.Name == n))) is { } next)
         {
             left.Remove(next);
             ordered.Add(next);
@@ -42,21 +42,21 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
 
     private async Task<string> BuildAsync(string service, BuildSpec build, string image, DockerBuildCommandBuilder arguments, string folder, CancellationToken ct)
     {
-        var command = arguments.Of(build, image);
-        var code = await DockerAsync(
+        var command = arguments.Build(build, image);
+        var code = await RunDockerAsync(
             isQuiet ? [command[0], "--quiet", .. command.Skip(1)] : command, build, folder,
-            line => isQuiet ? Task.CompletedTask : environment.Error.WriteLineAsync(TerminalTextSanitizer.Of(line)), ct);
+            line => isQuiet ? Task.CompletedTask : environment.Error.WriteLineAsync(TerminalTextSanitizer.Sanitize(line)), ct);
         if (code != 0)
             throw new CliException(ExitCode.Error, $"Building the image of service '{service}' failed: docker build exited with code {code}.", "See the output of the build above. Nothing was deployed.");
 
         // Not from --iidfile: with containerd's image store it has a digest by which the engine does not find the image.
         var id = "";
-        code = await DockerAsync(["image", "inspect", "--format", "{{.Id}}", image], build, folder, line => Task.FromResult(id = line.Trim()), ct);
+        code = await RunDockerAsync(["image", "inspect", "--format", "{{.Id}}", image], build, folder, line => Task.FromResult(id = line.Trim()), ct);
         return code == 0 ? id : throw new CliException(
             ExitCode.Error, $"The image of service '{service}' was built, but is missing in Docker's local image store.", "Use a builder that loads its images into Docker: docker buildx use default.");
     }
 
-    private static async Task<int> DockerAsync(IReadOnlyList<string> arguments, BuildSpec build, string folder, Func<string, Task> tell, CancellationToken ct)
+    private static async Task<int> RunDockerAsync(IReadOnlyList<string> arguments, BuildSpec build, string folder, Func<string, Task> tell, CancellationToken ct)
     {
         var start = new ProcessStartInfo(Tool, arguments)
         {

@@ -22,7 +22,7 @@ internal sealed class LocalImageUploader(ApiClient api)
     /// <summary>Adds to a plan which nodes need an image that only this machine's docker has: the server does not know its size.</summary>
     public StackChangePlan WithUnsent(StackChangePlan plan) => plan with
     {
-        Services = [.. plan.Services.Select(s => s.MissingImage is null && _unsent.TryGetValue(s.Service, out var unsent) && NodesOf(s) is { Count: > 0 } nodes
+        Services = [.. plan.Services.Select(s => s.MissingImage is null && _unsent.TryGetValue(s.Service, out var unsent) && GetNodes(s) is { Count: > 0 } nodes
             ? s with { MissingImage = new ImageMissingOnNodes(unsent.Image, unsent.Bytes, nodes) }
             : s)],
     };
@@ -64,8 +64,8 @@ internal sealed class LocalImageUploader(ApiClient api)
         var found = await FindAsync([.. images.Select(i => i.Key)], ct);
         if (found.Count == 0)
             return bundle;
-        var listed = await api.GetAsync(ApiPathBuilder.Of("images"), ApiJsonContext.Default.ListResponseImageItem, ct);
-        var (onNodes, pulled) = (OnNodes(listed.Items), OnNodes(listed.Items.Where(i => !i.IsLocal)));
+        var listed = await api.GetAsync(ApiPathBuilder.Build("images"), ApiJsonContext.Default.ListResponseImageItem, ct);
+        var (onNodes, pulled) = (GetImagesOnNodes(listed.Items), GetImagesOnNodes(listed.Items.Where(i => !i.IsLocal)));
         var ids = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var users in images)
         {
@@ -93,10 +93,10 @@ internal sealed class LocalImageUploader(ApiClient api)
         return image.Id;
     }
 
-    private static HashSet<string> OnNodes(IEnumerable<ImageItem> images) =>
-        [.. images.Where(i => i.Nodes.Count > 0).Select(i => i.Identity).OfType<string>().Select(i => ImageReferenceParser.DigestOf(i) ?? i)];
+    private static HashSet<string> GetImagesOnNodes(IEnumerable<ImageItem> images) =>
+        [.. images.Where(i => i.Nodes.Count > 0).Select(i => i.Identity).OfType<string>().Select(i => ImageReferenceParser.GetDigest(i) ?? i)];
 
-    private static List<string> NodesOf(PlannedServiceChange service) => [.. service.Tasks.Select(t => t.Node).OfType<string>().Distinct().Order(StringComparer.Ordinal)];
+    private static List<string> GetNodes(PlannedServiceChange service) => [.. service.Tasks.Select(t => t.Node).OfType<string>().Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>Whether no registry has the image.</summary>
     /// <param name="pulled">Digests that nodes have from a registry.</param>
@@ -106,9 +106,9 @@ internal sealed class LocalImageUploader(ApiClient api)
             return true;
 
         // With containerd's image store, docker also lists a digest for what was only built here.
-        if (!digests.Any(d => ImageReferenceParser.DigestOf(d) == image.Id) || pulled.Contains(image.Id))
+        if (!digests.Any(d => ImageReferenceParser.GetDigest(d) == image.Id) || pulled.Contains(image.Id))
             return false;
-        return (await api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Of("images", "digest"), ("name", name)), ApiJsonContext.Default.ImageTagResolution, ct)).Digest is null;
+        return (await api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("images", "digest"), ("name", name)), ApiJsonContext.Default.ImageTagResolution, ct)).Digest is null;
     }
 
     /// <summary>Sends an image to a node, without the layers that the node has.</summary>
@@ -117,7 +117,7 @@ internal sealed class LocalImageUploader(ApiClient api)
     /// <exception cref="CliException">The node does not accept it, or docker cannot read it.</exception>
     public async Task<ImageTransferResult> PushAsync(LocalImageDetails image, string? name, string? node, CancellationToken ct)
     {
-        var path = ApiPathBuilder.With(ApiPathBuilder.Of("images", "upload"), ("id", image.Id), ("name", name), ("node", node));
+        var path = ApiPathBuilder.With(ApiPathBuilder.Build("images", "upload"), ("id", image.Id), ("name", name), ("node", node));
         using var socket = await api.ConnectWebSocketAsync(path, ImageOffer.Protocol, ct);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         Process? docker = null;
@@ -169,7 +169,7 @@ internal sealed record LocalImageDetails(string Id, long Size)
     public LocalImageLayers? RootFS { get; init; }
 
     /// <param name="image">Reference or id.</param>
-    public bool Is(string image) => Id == image || RepoTags?.Contains(ImageReferenceParser.Familiar(image)) == true;
+    public bool Is(string image) => Id == image || RepoTags?.Contains(ImageReferenceParser.ToFamiliarName(image)) == true;
 }
 
 /// <summary>The layers of an image in the local Docker Engine.</summary>

@@ -32,8 +32,8 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
     /// <exception cref="CliException">A file cannot be read or lies outside the project.</exception>
     public async Task GatherAsync(IReadOnlyList<BundleFile> composeFiles, CancellationToken ct)
     {
-        ResolveVariables(ComposeFileReferences.Of(composeFiles, _variables, Texts).Variables);
-        await GatherAsync(ComposeFileReferences.Of(composeFiles, _variables, Texts), new IncludeScope(null, [], []), ct);
+        ResolveVariables(ComposeFileReferences.Collect(composeFiles, _variables, Texts).Variables);
+        await GatherAsync(ComposeFileReferences.Collect(composeFiles, _variables, Texts), new IncludeScope(null, [], []), ct);
     }
 
     private async Task GatherAsync(ComposeFileReferences needs, IncludeScope scope, CancellationToken ct)
@@ -45,12 +45,12 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
             if (!seen.Add(next.Path) || await ReadAsync(next, ct) is not { } file)
                 continue;
             if (next.Kind is ReferencedFileKind.EnvFile)
-                ResolveVariables(ComposeFileReferences.VariablesOfEnvFile(file.Content));
+                ResolveVariables(ComposeFileReferences.FindEnvFileVariables(file.Content));
             if (next.Kind is not ReferencedFileKind.Compose)
                 continue;
 
-            ResolveVariables(ComposeFileReferences.OfBase(file, _variables).Variables);
-            foreach (var further in ComposeFileReferences.OfBase(file, VariablesOf(scope)).Files)
+            ResolveVariables(ComposeFileReferences.CollectFromBase(file, _variables).Variables);
+            foreach (var further in ComposeFileReferences.CollectFromBase(file, GetVariables(scope)).Files)
                 open.Enqueue(further);
         }
 
@@ -68,7 +68,7 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
         {
             if ((!needed.IsRequired && ownEnvFiles.Contains(Path.GetFullPath(needed.Path, folder))) || await ReadAsync(needed, ct) is not { } file)
                 continue;
-            ResolveVariables(ComposeFileReferences.VariablesOfEnvFile(file.Content));
+            ResolveVariables(ComposeFileReferences.FindEnvFileVariables(file.Content));
             envFiles.Add(file);
         }
 
@@ -80,16 +80,16 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
         }
 
         var scope = new IncludeScope(parent, envFiles, [.. parent.Chain, .. include.Paths]);
-        ResolveVariables(ComposeFileReferences.OfIncluded(include, files, _variables).Variables);
-        await GatherAsync(ComposeFileReferences.OfIncluded(include, files, VariablesOf(scope)), scope, ct);
+        ResolveVariables(ComposeFileReferences.CollectFromInclude(include, files, _variables).Variables);
+        await GatherAsync(ComposeFileReferences.CollectFromInclude(include, files, GetVariables(scope)), scope, ct);
     }
 
-    private IReadOnlyDictionary<string, string> VariablesOf(IncludeScope scope)
+    private IReadOnlyDictionary<string, string> GetVariables(IncludeScope scope)
     {
         if (scope.Parent is null)
             return _variables;
-        var parent = VariablesOf(scope.Parent);
-        return parent.Over(IncludedFileVariableResolver.Added(parent, scope.EnvFiles, out _));
+        var parent = GetVariables(scope.Parent);
+        return parent.Merge(IncludedFileVariableResolver.ResolveAdditional(parent, scope.EnvFiles, out _));
     }
 
     private void ResolveVariables(IEnumerable<string> names)
@@ -120,7 +120,7 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
         }
 
         // Reading the bundle reports which line refers to the missing file.
-        return _read[file.Path] = File.Exists(full) ? new BundleFile(file.Path, await ComposeProjectFileReader.ReadAsync(NameOf(file.Kind), file.Path, full, ct)) : null;
+        return _read[file.Path] = File.Exists(full) ? new BundleFile(file.Path, await ComposeProjectFileReader.ReadAsync(DescribeKind(file.Kind), file.Path, full, ct)) : null;
     }
 
     // Excludes git's own files, where CI systems store tokens, and a home directory that is under version control.
@@ -133,7 +133,7 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
             && !(find("HOME") is { Length: > 0 } home && SymbolicLinkResolver.IsInside(root, Path.Combine(home, ".ssh")));
     }
 
-    private static string NameOf(ReferencedFileKind kind) => kind switch
+    private static string DescribeKind(ReferencedFileKind kind) => kind switch
     {
         ReferencedFileKind.EnvFile => "env file",
         ReferencedFileKind.LabelFile => "label file",

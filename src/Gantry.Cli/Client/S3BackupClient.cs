@@ -21,13 +21,13 @@ internal sealed class S3BackupClient : IDisposable
     public S3BackupClient(string place, string? endpoint, Func<string, string?> variable)
     {
         if (place[Scheme.Length..].Split('/', 2) is not [{ Length: > 0 } bucket, { Length: > 0 } key])
-            throw CliException.Usage($"{place} is not a valid S3 URL. Use s3://BUCKET/KEY.");
+            throw CliException.CreateUsageError($"{place} is not a valid S3 URL. Use s3://BUCKET/KEY.");
         if (variable("AWS_ACCESS_KEY_ID") is not { Length: > 0 } id || variable("AWS_SECRET_ACCESS_KEY") is not { Length: > 0 } secret)
-            throw CliException.Usage($"No S3 access key is set for {place}.", "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
+            throw CliException.CreateUsageError($"No S3 access key is set for {place}.", "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
         var region = variable("AWS_REGION") ?? variable("AWS_DEFAULT_REGION") ?? "us-east-1";
         var server = endpoint ?? variable("AWS_ENDPOINT_URL_S3") ?? variable("AWS_ENDPOINT_URL") ?? $"https://s3.{region}.amazonaws.com";
         if (!Uri.TryCreate(server, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https"))
-            throw CliException.Usage($"'{server}' is not a valid URL of an S3 server.", "Use https://HOST[:PORT].");
+            throw CliException.CreateUsageError($"'{server}' is not a valid URL of an S3 server.", "Use https://HOST[:PORT].");
 
         AWSCredentials credentials = variable("AWS_SESSION_TOKEN") is { Length: > 0 } token
             ? new SessionAWSCredentials(id, secret, token)

@@ -15,38 +15,38 @@ internal sealed class SecretFileReader(string folder, bool allowsOutside, Func<s
     public async Task<IReadOnlyList<BundleFile>> ReadAsync(StackSpec stack, CancellationToken ct)
     {
         var files = new List<BundleFile>();
-        foreach (var (kind, path) in Of(stack))
+        foreach (var (kind, path) in ListFiles(stack))
         {
-            if (Problem(kind, path) is { } problem)
+            if (ValidateFile(kind, path) is { } problem)
                 throw new CliException(ExitCode.Validation, problem, "Create the file inside the project directory, or allow other locations with --allow-outside.");
-            files.Add(BundleFile.Of(path, await ComposeProjectFileReader.ReadBytesAsync(kind, path, FullPath(path), ct)));
+            files.Add(BundleFile.FromBytes(path, await ComposeProjectFileReader.ReadBytesAsync(kind, path, GetFullPath(path), ct)));
         }
 
         return files;
     }
 
     /// <returns>One sentence for each file that a deploy could not read.</returns>
-    public IEnumerable<string> Problems(StackSpec stack) => Of(stack).Select(f => Problem(f.Kind, f.Path)).OfType<string>();
+    public IEnumerable<string> FindProblems(StackSpec stack) => ListFiles(stack).Select(f => ValidateFile(f.Kind, f.Path)).OfType<string>();
 
     /// <summary>Returns the values that come from the user's variables; unset ones are omitted.</summary>
-    public IReadOnlyDictionary<string, string> Variables(StackSpec stack)
+    public IReadOnlyDictionary<string, string> ReadVariables(StackSpec stack)
     {
         var names = stack.Secrets.Select(s => s.Environment).Concat(stack.Configs.Select(c => c.Environment)).OfType<string>().Distinct();
         return names.Where(n => find(n) is not null).ToDictionary(n => n, n => find(n)!, StringComparer.Ordinal);
     }
 
-    private static IEnumerable<(string Kind, string Path)> Of(StackSpec stack) =>
+    private static IEnumerable<(string Kind, string Path)> ListFiles(StackSpec stack) =>
         stack.Configs.Select(c => ("config file", c.File)).Concat(stack.Secrets.Select(s => ("secret file", s.File)))
             .Where(f => f.Item2 is not null).DistinctBy(f => f.Item2).Select(f => (f.Item1, f.Item2!));
 
-    private string? Problem(string kind, string path)
+    private string? ValidateFile(string kind, string path)
     {
-        var full = FullPath(path);
+        var full = GetFullPath(path);
         if (!allowsOutside && !SymbolicLinkResolver.IsInside(folder, full))
             return $"The {kind} {path} is outside the project directory {folder}.";
         return File.Exists(full) ? null : $"The {kind} {path} does not exist.";
     }
 
-    private string FullPath(string path) =>
+    private string GetFullPath(string path) =>
         path.StartsWith("~/", StringComparison.Ordinal) && find("HOME") is { } home ? Path.Combine(home, path[2..]) : Path.GetFullPath(path, folder);
 }

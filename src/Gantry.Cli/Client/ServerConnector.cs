@@ -24,7 +24,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             if (address is ApiAddress.UnixSocketAddress socket && !File.Exists(socket.Path))
             {
                 // The most common failure: report it without the cost of a socket exception.
-                failures.Add(NobodyAt(socket));
+                failures.Add(CreateNoServerError(socket));
                 continue;
             }
 
@@ -53,7 +53,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     {
         try
         {
-            await using var tls = await TimeoutRunner.WithinAsync(ConnectDeadline, time, token => OpenTlsAsync(address, new SslClientAuthenticationOptions
+            await using var tls = await TimeoutRunner.RunAsync(ConnectDeadline, time, token => OpenTlsAsync(address, new SslClientAuthenticationOptions
             {
                 TargetHost = address.Host,
 
@@ -65,7 +65,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         }
         catch (SocketException e)
         {
-            throw Unreachable(address, e);
+            throw CreateUnreachableError(address, e);
         }
         catch (Exception e) when (e is AuthenticationException or IOException or TimeoutException)
         {
@@ -88,7 +88,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         }
         catch (SocketException e)
         {
-            throw Unreachable(address, e);
+            throw CreateUnreachableError(address, e);
         }
         catch (AuthenticationException e)
         {
@@ -117,7 +117,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         }
         catch (ArgumentOutOfRangeException e)
         {
-            throw CliException.Usage($"The socket path {address.Path} is too long: {e.Message}", "Start the server with a shorter --socket.");
+            throw CliException.CreateUsageError($"The socket path {address.Path} is too long: {e.Message}", "Start the server with a shorter --socket.");
         }
         finally
         {
@@ -153,7 +153,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     {
         try
         {
-            return await TimeoutRunner.WithinAsync(ConnectDeadline, time, token => OpenTlsAsync(address, TlsOptions(address), token), ct);
+            return await TimeoutRunner.RunAsync(ConnectDeadline, time, token => OpenTlsAsync(address, CreateTlsOptions(address), token), ct);
         }
         catch (TimeoutException)
         {
@@ -181,7 +181,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         }
     }
 
-    private SslClientAuthenticationOptions TlsOptions(ApiAddress.Https address)
+    private SslClientAuthenticationOptions CreateTlsOptions(ApiAddress.Https address)
     {
         var options = new SslClientAuthenticationOptions
         {
@@ -202,13 +202,13 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         return options;
     }
 
-    private static CliException NobodyAt(ApiAddress.UnixSocketAddress address, SocketException? cause = null) => new(
+    private static CliException CreateNoServerError(ApiAddress.UnixSocketAddress address, SocketException? cause = null) => new(
         ExitCode.Unreachable,
         $"No server is listening at {address}.",
         "Start a server with gantry server, or select another one with --host or --context.",
         cause);
 
-    private static CliException Unreachable(ApiAddress address, SocketException e) => (address, e.SocketErrorCode) switch
+    private static CliException CreateUnreachableError(ApiAddress address, SocketException e) => (address, e.SocketErrorCode) switch
     {
         (ApiAddress.UnixSocketAddress socket, SocketError.AccessDenied) => new CliException(
             ExitCode.Unreachable,
@@ -220,7 +220,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             $"No server is listening at {address}: the socket file is left over from a server that has stopped.",
             "Start the server again with: gantry server",
             e),
-        (ApiAddress.UnixSocketAddress socket, _) => NobodyAt(socket, e),
+        (ApiAddress.UnixSocketAddress socket, _) => CreateNoServerError(socket, e),
         _ => new CliException(ExitCode.Unreachable, $"Cannot reach {address}: {e.Message}.", AddressHint, e),
     };
 }

@@ -28,10 +28,10 @@ internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
         _silentSince = time.GetTimestamp();
         while (true)
         {
-            await using var events = api.EventsAsync(path, _lastId, ct).GetAsyncEnumerator(ct);
+            await using var events = api.ReadEventsAsync(path, _lastId, ct).GetAsyncEnumerator(ct);
             while (true)
             {
-                var step = await StepAsync(events, hasConnected);
+                var step = await ReadNextAsync(events, hasConnected);
                 if (step == EventReadResult.Ended)
                     yield break;
                 if (step == EventReadResult.Broken)
@@ -48,7 +48,7 @@ internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
         }
     }
 
-    private async ValueTask<EventReadResult> StepAsync(IAsyncEnumerator<SseItem<string>> events, bool hasConnected)
+    private async ValueTask<EventReadResult> ReadNextAsync(IAsyncEnumerator<SseItem<string>> events, bool hasConnected)
     {
         try
         {

@@ -8,12 +8,12 @@ internal static class SymbolicLinkResolver
 
     public static bool IsInside(string folder, string path)
     {
-        var root = Of(folder).TrimEnd('/') + "/";
-        return Of(path).StartsWith(root, StringComparison.Ordinal);
+        var root = Resolve(folder).TrimEnd('/') + "/";
+        return Resolve(path).StartsWith(root, StringComparison.Ordinal);
     }
 
     /// <summary>Returns the absolute path without links; parts that do not exist are unchanged.</summary>
-    public static string Of(string path)
+    public static string Resolve(string path)
     {
         var pending = new Stack<string>(Path.GetFullPath(path).Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse());
         var real = "/";

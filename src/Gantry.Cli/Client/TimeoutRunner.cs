@@ -4,7 +4,7 @@ namespace Gantry.Cli.Client;
 internal static class TimeoutRunner
 {
     /// <exception cref="TimeoutException">The operation timed out and was cancelled.</exception>
-    public static async Task<T> WithinAsync<T>(TimeSpan span, TimeProvider time, Func<CancellationToken, Task<T>> work, CancellationToken ct)
+    public static async Task<T> RunAsync<T>(TimeSpan span, TimeProvider time, Func<CancellationToken, Task<T>> work, CancellationToken ct)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var working = work(either.Token);

@@ -13,7 +13,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
     /// <exception cref="CliException">The copy is incomplete, or there is none.</exception>
     public async Task BackUpAsync(string volume, string? node, bool isPaused, Stream to, CancellationToken ct)
     {
-        var path = ApiPathBuilder.With(ApiPathBuilder.Of("volumes", volume, "archive"), ("node", node), ("pause", ApiPathBuilder.Flag(isPaused)));
+        var path = ApiPathBuilder.With(ApiPathBuilder.Build("volumes", volume, "archive"), ("node", node), ("pause", ApiPathBuilder.FormatFlag(isPaused)));
         await using var answer = await api.OpenAsync(ApiRequest.Get(path), ct);
         try
         {
@@ -30,7 +30,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
     /// <returns>The name of the node that has the copy, and whether it is a stale one.</returns>
     public async Task<VolumeOperationResult> RestoreAsync(string volume, string? node, bool isForced, Stream from, CancellationToken ct)
     {
-        var path = ApiPathBuilder.With(ApiPathBuilder.Of("volumes", volume, "restore"), ("node", node), ("force", ApiPathBuilder.Flag(isForced)));
+        var path = ApiPathBuilder.With(ApiPathBuilder.Build("volumes", volume, "restore"), ("node", node), ("force", ApiPathBuilder.FormatFlag(isForced)));
         using var socket = await api.ConnectWebSocketAsync(path, VolumeOperationResult.Protocol, ct);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         try

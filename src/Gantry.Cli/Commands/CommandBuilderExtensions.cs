@@ -12,7 +12,7 @@ internal static class CommandBuilderExtensions
     extension(Command command)
     {
         /// <summary>Sets the command's action, which returns the exit code.</summary>
-        public Command Does(SharedArguments parts, Func<CommandContext, CancellationToken, Task<int>> action)
+        public Command WithAction(SharedArguments parts, Func<CommandContext, CancellationToken, Task<int>> action)
         {
             command.SetAction((parsed, ct) => action(new CommandContext(parsed, parts), ct));
             return command;
@@ -21,7 +21,7 @@ internal static class CommandBuilderExtensions
         /// <summary>Adds the options of commands that list objects.</summary>
         /// <param name="canTruncate">Whether the command's tables truncate values.</param>
         /// <param name="filter">Replaces the default filter option, which also has <c>-f</c>.</param>
-        public Command Shows(SharedArguments parts, bool canWatch = false, bool canTruncate = true, Option<string[]>? filter = null)
+        public Command WithListOptions(SharedArguments parts, bool canWatch = false, bool canTruncate = true, Option<string[]>? filter = null)
         {
             command.With(parts.Common.Output, parts.Common.Format, parts.Common.Quiet, filter ?? parts.Common.Filter);
             if (canTruncate)
@@ -32,11 +32,11 @@ internal static class CommandBuilderExtensions
         }
 
         /// <summary>Adds the options of commands that show objects by name.</summary>
-        public Command Inspects(SharedArguments parts) =>
+        public Command WithInspectOptions(SharedArguments parts) =>
             command.With(parts.Common.Output, parts.Common.Format, parts.Common.Quiet, parts.Common.NoTrunc, parts.Common.Watch);
 
         /// <summary>Adds the options of commands that change a stack or service and wait for it.</summary>
-        public Command Changes(SharedArguments parts)
+        public Command WithChangeOptions(SharedArguments parts)
         {
             command.Add(parts.Common.Detach);
             command.Add(parts.Common.DryRun);

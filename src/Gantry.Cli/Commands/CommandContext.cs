@@ -24,39 +24,39 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
 
     public ApiClient Api => _api ??= new ApiClient(Target, Time);
 
-    public ApiClientConfiguration Target => ApiClientConfigurationResolver.Of(Get(Common.Host), Get(Common.Context), Environment.Variable);
+    public ApiClientConfiguration Target => ApiClientConfigurationResolver.Resolve(Get(Common.Host), Get(Common.Context), Environment.Variable);
 
     public bool IsQuiet => Get(Common.Quiet);
 
     public bool IsDryRun => Get(Common.DryRun);
 
     /// <summary>Builds the path for changing a single object, with a dry run if <c>--dry-run</c> was given.</summary>
-    public string ChangePath(params ReadOnlySpan<string> segments) => ApiPathBuilder.With(ApiPathBuilder.Of(segments), ("dryRun", ApiPathBuilder.Flag(IsDryRun)));
+    public string BuildChangePath(params ReadOnlySpan<string> segments) => ApiPathBuilder.With(ApiPathBuilder.Build(segments), ("dryRun", ApiPathBuilder.FormatFlag(IsDryRun)));
 
     public T? Get<T>(Option<T> option) => parsed.GetValue(option);
 
     public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
 
     /// <summary>The values as typed, in order; empty if the option was not given.</summary>
-    public IReadOnlyList<string> All(Option<string[]> option) => parsed.GetValue(option) ?? [];
+    public IReadOnlyList<string> GetAll(Option<string[]> option) => parsed.GetValue(option) ?? [];
 
     public bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
 
-    public IReadOnlyList<string> Filters => All(Common.Filter) is { Count: > 0 } given ? given : All(Common.LongFilter);
+    public IReadOnlyList<string> Filters => GetAll(Common.Filter) is { Count: > 0 } given ? given : GetAll(Common.LongFilter);
 
     /// <exception cref="CliException">Both <c>-q</c> and <paramref name="output"/> were given, where <c>-q</c> prints nothing.</exception>
-    public void RefuseSilentOutput(Option output)
+    public void RejectQuietWithOutput(Option output)
     {
         if (Get(Common.Silent) && IsGiven(output))
-            throw CliException.Usage($"-q prints nothing and cannot be used with {output.Name}.");
+            throw CliException.CreateUsageError($"-q prints nothing and cannot be used with {output.Name}.");
     }
 
-    public OutputFormat Form(OutputFormat? fallback = null) =>
-        OutputFormat.Of(Get(Common.Output), Get(Common.Format), IsQuiet, fallback ?? TableForm);
+    public OutputFormat GetOutputFormat(OutputFormat? fallback = null) =>
+        OutputFormat.Parse(Get(Common.Output), Get(Common.Format), IsQuiet, fallback ?? TableForm);
 
-    public ListPrinter<T> View<T>(TableDefinition<T> shape, OutputFormat? fallback = null)
+    public ListPrinter<T> CreateListPrinter<T>(TableDefinition<T> shape, OutputFormat? fallback = null)
         where T : class =>
-        new(Printer, shape, Form(fallback), ItemFilter<T>.Of(shape, Filters), Get(Common.NoTrunc));
+        new(Printer, shape, GetOutputFormat(fallback), ItemFilter<T>.Parse(shape, Filters), Get(Common.NoTrunc));
 
     /// <summary>Fetches and prints a list; with <c>--watch</c> also its changes.</summary>
     /// <param name="listing">Called only if the records must be parsed, which takes longer than the rest of a short command.</param>
@@ -66,26 +66,26 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
         if (Get(Common.Watch))
         {
             var (shape, list, change) = listing();
-            return await new ListWatchPrinter<T>(this, shape, list, change ?? throw CliException.Usage("This list does not support --watch.")).RunAsync(path, ct);
+            return await new ListWatchPrinter<T>(this, shape, list, change ?? throw CliException.CreateUsageError("This list does not support --watch.")).RunAsync(path, ct);
         }
 
-        if (Form() is OutputFormat.Json && Filters.Count == 0)
+        if (GetOutputFormat() is OutputFormat.Json && Filters.Count == 0)
         {
-            Printer.Line(JsonFormatter.Of(await Api.GetBytesAsync(path, ct)));
+            Printer.WriteLine(JsonFormatter.Format(await Api.GetBytesAsync(path, ct)));
             return ExitCode.Ok;
         }
 
-        return await ListOfAsync(path, owner: null, listing, ct);
+        return await ListInStackAsync(path, owner: null, listing, ct);
     }
 
     /// <summary>Fetches and prints a list once. The list may also be empty because its owner does not exist.</summary>
     /// <param name="owner">Path of the owner, fetched if the list is empty, so that a mistyped name is reported. Null
     /// if the list has no owner.</param>
-    public async Task<int> ListOfAsync<T>(string path, string? owner, Func<ListCommandDefinition<T>> listing, CancellationToken ct)
+    public async Task<int> ListInStackAsync<T>(string path, string? owner, Func<ListCommandDefinition<T>> listing, CancellationToken ct)
         where T : class
     {
         var (shape, type, _) = listing();
-        var view = View(shape);
+        var view = CreateListPrinter(shape);
         var list = await Api.GetAsync(path, type, ct);
         if (owner is not null && list.Items.Count == 0)
             _ = await Api.GetBytesAsync(owner, ct);
@@ -101,11 +101,11 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
     {
         var (shape, list, change) = listing();
         var form = new OutputFormat.Json();
-        var view = View(shape, form);
+        var view = CreateListPrinter(shape, form);
         var found = new HashSet<string>();
-        var code = await PerObjectCommandRunner.DoAsync(this, names, async name =>
+        var code = await PerObjectCommandRunner.RunAsync(this, names, async name =>
         {
-            var item = await Api.GetAsync(ApiPathBuilder.Of(kind, name), type, ct);
+            var item = await Api.GetAsync(ApiPathBuilder.Build(kind, name), type, ct);
             found.Add(shape.Key(item));
             if (!Get(Common.Watch))
                 view.PrintOne(item);
@@ -115,7 +115,7 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
             return code;
 
         // The API cannot watch single objects, so watch the list and show only these.
-        var path = ApiPathBuilder.With(ApiPathBuilder.Of(kind), ("all", kind == "tasks" ? "true" : null));
+        var path = ApiPathBuilder.With(ApiPathBuilder.Build(kind), ("all", kind == "tasks" ? "true" : null));
         var watched = shape with { Scope = item => found.Contains(shape.Key(item)) };
         var watch = new ListWatchPrinter<T>(this, watched, list, change ?? throw new InvalidOperationException($"The list of {kind} does not support --watch."), form);
         return await watch.RunAsync(path, ct) is not ExitCode.Ok and var ended ? ended : code;
@@ -123,11 +123,11 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
 
     /// <summary>Returns the output format for a single document.</summary>
     /// <exception cref="CliException">A format for lists was requested.</exception>
-    public OutputFormat DocumentForm()
+    public OutputFormat GetDocumentFormat()
     {
-        var form = OutputFormat.Of(Get(Common.Output), Get(Common.Format), isQuiet: false, TableForm);
+        var form = OutputFormat.Parse(Get(Common.Output), Get(Common.Format), isQuiet: false, TableForm);
         return form is OutputFormat.Template { Text.IsTable: true }
-            ? throw CliException.Usage("This command does not print a list, so it cannot print a table.", "Remove 'table' from --format.")
+            ? throw CliException.CreateUsageError("This command does not print a list, so it cannot print a table.", "Remove 'table' from --format.")
             : form;
     }
 
@@ -138,19 +138,19 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
         switch (form)
         {
             case OutputFormat.Json:
-                Printer.Line(JsonFormatter.Of(document, type()));
+                Printer.WriteLine(JsonFormatter.Format(document, type()));
                 break;
             case OutputFormat.JsonLines:
-                Printer.Line(JsonFormatter.Of(document, type(), isIndented: false));
+                Printer.WriteLine(JsonFormatter.Format(document, type(), isIndented: false));
                 break;
             case OutputFormat.Yaml:
-                Printer.Line(JsonToYamlConverter.Of(document, type()));
+                Printer.WriteLine(JsonToYamlConverter.Convert(document, type()));
                 break;
             case OutputFormat.Names:
-                Printer.Line(name);
+                Printer.WriteLine(name);
                 break;
             case OutputFormat.Template { Text: var template }:
-                Printer.Line(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(document, type())));
+                Printer.WriteLine(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(document, type())));
                 break;
             default:
                 forPeople(document);

@@ -22,7 +22,7 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         try
         {
             foreach (var kind in names.Wanted.ToList())
-                names.Learn(kind, kind == CompletionNameKind.Context ? Contexts() : await CachedAsync(kind, both.Token));
+                names.SetNames(kind, kind == CompletionNameKind.Context ? ListContexts() : await GetCachedAsync(kind, both.Token));
         }
         catch (Exception e) when (e is CliException or OperationCanceledException or IOException or UnauthorizedAccessException)
         {
@@ -30,12 +30,12 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         }
     }
 
-    private List<string> Contexts() => [.. CliContextFile.Of(environment.Variable).Load().Contexts.Select(c => c.Name)];
+    private List<string> ListContexts() => [.. CliContextFile.FromEnvironment(environment.Variable).Load().Contexts.Select(c => c.Name)];
 
-    private async Task<IReadOnlyList<string>> CachedAsync(CompletionNameKind kind, CancellationToken ct)
+    private async Task<IReadOnlyList<string>> GetCachedAsync(CompletionNameKind kind, CancellationToken ct)
     {
-        var target = ApiClientConfigurationResolver.Of(typed.GetValue<string?>("--host"), typed.GetValue<string?>("--context"), environment.Variable);
-        var path = CachePath(target, kind);
+        var target = ApiClientConfigurationResolver.Resolve(typed.GetValue<string?>("--host"), typed.GetValue<string?>("--context"), environment.Variable);
+        var path = GetCachePath(target, kind);
         var age = environment.Time.GetUtcNow() - File.GetLastWriteTimeUtc(path);
         if (age < CacheAge && age > -CacheAge && File.Exists(path))
             return await File.ReadAllLinesAsync(path, ct);
@@ -49,42 +49,42 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         return names;
     }
 
-    private string CachePath(ApiClientConfiguration target, CompletionNameKind kind)
+    private string GetCachePath(ApiClientConfiguration target, CompletionNameKind kind)
     {
         var folder = environment.Variable("XDG_CACHE_HOME") is { Length: > 0 } configured
             ? configured
             : Path.Combine(environment.Variable("HOME") ?? Path.GetTempPath(), ".cache");
-        return Path.Combine(folder, "gantry", $"names-{StableHash.Sha256Hex($"{target} {kind}")[..16]}");
+        return Path.Combine(folder, "gantry", $"names-{StableHash.ComputeSha256Hex($"{target} {kind}")[..16]}");
     }
 
     private static async Task<IReadOnlyList<string>> FetchAsync(ApiClient api, CompletionNameKind kind, CancellationToken ct) => kind switch
     {
-        CompletionNameKind.Stack => await NamesAsync(api, "stacks", "name", ct),
-        CompletionNameKind.Service => await NamesAsync(api, "services", "fullName", ct),
-        CompletionNameKind.Task => await NamesAsync(api, "tasks", "name", ct),
-        CompletionNameKind.ServiceOrTask => await AllOfAsync(api, [CompletionNameKind.Service, CompletionNameKind.Task], ct),
-        CompletionNameKind.StackServiceOrTask => await AllOfAsync(api, [CompletionNameKind.Stack, CompletionNameKind.Service, CompletionNameKind.Task], ct),
-        CompletionNameKind.Node => await NamesAsync(api, "nodes", "name", ct),
-        CompletionNameKind.Deployment => [.. (await NamesAsync(api, "deployments", "id", ct)).Select(id => id[..Math.Min(id.Length, RandomId.ShownLength)])],
-        CompletionNameKind.Registry => await NamesAsync(api, "registries", "host", ct),
-        CompletionNameKind.Volume => await NamesAsync(api, "volumes", "name", ct),
-        CompletionNameKind.Network => await NamesAsync(api, "networks", "name", ct),
-        CompletionNameKind.Certificate => await NamesAsync(api, "certificates", "name", ct),
-        CompletionNameKind.User => await NamesAsync(api, "users", "name", ct),
-        CompletionNameKind.Group => await NamesAsync(api, "groups", "name", ct),
+        CompletionNameKind.Stack => await FetchNamesAsync(api, "stacks", "name", ct),
+        CompletionNameKind.Service => await FetchNamesAsync(api, "services", "fullName", ct),
+        CompletionNameKind.Task => await FetchNamesAsync(api, "tasks", "name", ct),
+        CompletionNameKind.ServiceOrTask => await FetchAllAsync(api, [CompletionNameKind.Service, CompletionNameKind.Task], ct),
+        CompletionNameKind.StackServiceOrTask => await FetchAllAsync(api, [CompletionNameKind.Stack, CompletionNameKind.Service, CompletionNameKind.Task], ct),
+        CompletionNameKind.Node => await FetchNamesAsync(api, "nodes", "name", ct),
+        CompletionNameKind.Deployment => [.. (await FetchNamesAsync(api, "deployments", "id", ct)).Select(id => id[..Math.Min(id.Length, RandomId.ShownLength)])],
+        CompletionNameKind.Registry => await FetchNamesAsync(api, "registries", "host", ct),
+        CompletionNameKind.Volume => await FetchNamesAsync(api, "volumes", "name", ct),
+        CompletionNameKind.Network => await FetchNamesAsync(api, "networks", "name", ct),
+        CompletionNameKind.Certificate => await FetchNamesAsync(api, "certificates", "name", ct),
+        CompletionNameKind.User => await FetchNamesAsync(api, "users", "name", ct),
+        CompletionNameKind.Group => await FetchNamesAsync(api, "groups", "name", ct),
         CompletionNameKind.Context => [],
         _ => throw new InvalidOperationException($"Shell completion does not support {kind}."),
     };
 
-    private static async Task<IReadOnlyList<string>> AllOfAsync(ApiClient api, IEnumerable<CompletionNameKind> kinds, CancellationToken ct) =>
+    private static async Task<IReadOnlyList<string>> FetchAllAsync(ApiClient api, IEnumerable<CompletionNameKind> kinds, CancellationToken ct) =>
         [.. (await Task.WhenAll(kinds.Select(kind => FetchAsync(api, kind, ct)))).SelectMany(names => names)];
 
     // Only one field of each item is needed. Initializing JSON for the full records takes longer than a completion may.
-    private static async Task<IReadOnlyList<string>> NamesAsync(ApiClient api, string kind, string member, CancellationToken ct)
+    private static async Task<IReadOnlyList<string>> FetchNamesAsync(ApiClient api, string kind, string member, CancellationToken ct)
     {
         try
         {
-            using var list = JsonDocument.Parse(await api.GetBytesAsync(ApiPathBuilder.Of(kind), ct));
+            using var list = JsonDocument.Parse(await api.GetBytesAsync(ApiPathBuilder.Build(kind), ct));
             return [.. list.RootElement.GetProperty("items").EnumerateArray().Select(item => item.GetProperty(member).GetString() ?? "")];
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)

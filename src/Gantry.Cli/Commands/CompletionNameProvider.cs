@@ -12,11 +12,11 @@ internal sealed class CompletionNameProvider
     public IReadOnlySet<CompletionNameKind> Wanted => _wanted;
 
     /// <returns>Empty until the names are fetched.</returns>
-    public IEnumerable<string> Of(CompletionNameKind kind)
+    public IEnumerable<string> GetNames(CompletionNameKind kind)
     {
         _wanted.Add(kind);
         return _known.GetValueOrDefault(kind) ?? [];
     }
 
-    public void Learn(CompletionNameKind kind, IReadOnlyList<string> names) => _known[kind] = names;
+    public void SetNames(CompletionNameKind kind, IReadOnlyList<string> names) => _known[kind] = names;
 }

@@ -9,21 +9,21 @@ internal static class ConfirmationPrompt
     /// <param name="preview">The change to confirm; null if the question is complete without it.</param>
     /// <returns>False if the user answered no.</returns>
     /// <exception cref="CliException">There is no terminal to ask on.</exception>
-    public static Task<bool> OfAsync(CommandContext session, StackChangeResponse? preview, string question, CancellationToken ct)
+    public static Task<bool> ConfirmAsync(CommandContext session, StackChangeResponse? preview, string question, CancellationToken ct)
     {
         if (preview is not null && session.Printer.IsTerminal)
             StackChangePlanFormatter.Print(session.Printer, preview.Plan, preview.Warnings);
-        return OfAsync(session.Printer, question, ct);
+        return ConfirmAsync(session.Printer, question, ct);
     }
 
-    /// <inheritdoc cref="OfAsync(CommandContext, StackChangeResponse?, string, CancellationToken)"/>
-    public static async Task<bool> OfAsync(Printer printer, string question, CancellationToken ct)
+    /// <inheritdoc cref="ConfirmAsync(CommandContext, StackChangeResponse?, string, CancellationToken)"/>
+    public static async Task<bool> ConfirmAsync(Printer printer, string question, CancellationToken ct)
     {
         if (!printer.Environment.InIsTerminal || !printer.IsTerminal)
-            throw CliException.Usage($"{question} Cannot ask for confirmation without a terminal.", "Confirm with --yes.");
+            throw CliException.CreateUsageError($"{question} Cannot ask for confirmation without a terminal.", "Confirm with --yes.");
         if (await printer.ConfirmAsync(question, ct))
             return true;
-        printer.Note("Cancelled. Nothing was changed.");
+        printer.WriteNote("Cancelled. Nothing was changed.");
         return false;
     }
 }

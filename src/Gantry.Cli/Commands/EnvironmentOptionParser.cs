@@ -12,13 +12,13 @@ internal static class EnvironmentOptionParser
         var equals = text.IndexOf('=');
         var name = equals < 0 ? text : text[..equals];
         if (name.Length == 0)
-            throw CliException.Usage($"{option} {text}: the variable name is missing.", "Use NAME=VALUE.");
-        return (name, equals >= 0 ? text[(equals + 1)..] : OfShell(session, option, name));
+            throw CliException.CreateUsageError($"{option} {text}: the variable name is missing.", "Use NAME=VALUE.");
+        return (name, equals >= 0 ? text[(equals + 1)..] : ReadShellVariable(session, option, name));
     }
 
     /// <summary>Reads a file with one variable per line. As in docker, values are taken literally and <c>#</c> starts a comment.</summary>
     /// <exception cref="CliException">The file cannot be read, or a line is invalid.</exception>
-    public static async Task<IReadOnlyList<(string Name, string Value)>> OfFileAsync(CommandContext session, string path, CancellationToken ct)
+    public static async Task<IReadOnlyList<(string Name, string Value)>> ReadFileAsync(CommandContext session, string path, CancellationToken ct)
     {
         const string option = "--env-file";
         try
@@ -28,11 +28,11 @@ internal static class EnvironmentOptionParser
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CliException.Usage($"{option}: cannot read {path}: {e.Message}", "Check that the path is a file and that you have permission to read it.");
+            throw CliException.CreateUsageError($"{option}: cannot read {path}: {e.Message}", "Check that the path is a file and that you have permission to read it.");
         }
     }
 
-    private static string OfShell(CommandContext session, string option, string name) =>
+    private static string ReadShellVariable(CommandContext session, string option, string name) =>
         session.Environment.Variable(name)
-            ?? throw CliException.Usage($"{option} {name}: the variable is not set in this shell.", $"Use {name}=VALUE.");
+            ?? throw CliException.CreateUsageError($"{option} {name}: the variable is not set in this shell.", $"Use {name}=VALUE.");
 }

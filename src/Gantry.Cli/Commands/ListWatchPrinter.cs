@@ -16,8 +16,8 @@ internal sealed class ListWatchPrinter<T>(
 {
     private const string HomeAndClear = "\e[H\e[2J\e[3J";
 
-    private readonly OutputFormat _form = session.Form(fallback);
-    private readonly ListPrinter<T> _view = session.View(shape, fallback);
+    private readonly OutputFormat _form = session.GetOutputFormat(fallback);
+    private readonly ListPrinter<T> _view = session.CreateListPrinter(shape, fallback);
     private readonly Dictionary<string, T> _items = [];
     private bool _isFirst = true;
     private string _revision = "";
@@ -32,9 +32,9 @@ internal sealed class ListWatchPrinter<T>(
         await foreach (var item in stream.ReadAsync(ApiPathBuilder.With(path), ct))
         {
             if (item.EventType == "list")
-                Take(Parse(item.Data, listType));
+                Apply(Parse(item.Data, listType));
             else if (item.EventType == "change")
-                Take(Parse(item.Data, changeType));
+                Apply(Parse(item.Data, changeType));
             session.Printer.Flush();
         }
 
@@ -44,7 +44,7 @@ internal sealed class ListWatchPrinter<T>(
     private static TJson Parse<TJson>(string json, JsonTypeInfo<TJson> type) =>
         JsonSerializer.Deserialize(json, type) ?? throw new CliException(ExitCode.Error, "The server sent an event without data.");
 
-    private void Take(ListResponse<T> list)
+    private void Apply(ListResponse<T> list)
     {
         _items.Clear();
         _revision = list.Revision;
@@ -52,7 +52,7 @@ internal sealed class ListWatchPrinter<T>(
             _items[shape.Key(item)] = item;
         if (IsJson)
         {
-            foreach (var item in list.Items.Where(_view.Shows))
+            foreach (var item in list.Items.Where(_view.IsVisible))
                 PrintChange(new WatchEvent<T>("put", shape.Key(item), list.Revision, item));
         }
         else if (Redraws || _isFirst)
@@ -63,7 +63,7 @@ internal sealed class ListWatchPrinter<T>(
         _isFirst = false;
     }
 
-    private void Take(WatchEvent<T> change)
+    private void Apply(WatchEvent<T> change)
     {
         _revision = change.Revision;
         T? gone = null;
@@ -74,7 +74,7 @@ internal sealed class ListWatchPrinter<T>(
 
         if (Redraws)
             Print();
-        else if ((change.Item ?? gone) is not { } about || !_view.Shows(about))
+        else if ((change.Item ?? gone) is not { } about || !_view.IsVisible(about))
             return;
         else if (IsJson)
             PrintChange(change);
@@ -85,12 +85,12 @@ internal sealed class ListWatchPrinter<T>(
     }
 
     private void PrintChange(WatchEvent<T> change) =>
-        session.Printer.Line(JsonFormatter.Of(change, changeType, isIndented: false));
+        session.Printer.WriteLine(JsonFormatter.Format(change, changeType, isIndented: false));
 
     private void Print()
     {
         if (Redraws)
-            session.Printer.Raw(HomeAndClear);
+            session.Printer.WriteRaw(HomeAndClear);
         _view.Print(new ListResponse<T>([.. _items.Values], _revision));
     }
 }

@@ -6,21 +6,21 @@ namespace Gantry.Cli.Commands;
 internal static class MissingArgumentPrompt
 {
     /// <param name="option">The option to use when there is no terminal.</param>
-    public static async Task<string> TextAsync(CommandContext session, string question, string option, CancellationToken ct)
+    public static async Task<string> ReadTextAsync(CommandContext session, string question, string option, CancellationToken ct)
     {
         if (!session.Environment.InIsTerminal)
-            throw CliException.Usage("Cannot ask for this value without a terminal.", $"Use {option}.");
-        session.Printer.Raw(question);
+            throw CliException.CreateUsageError("Cannot ask for this value without a terminal.", $"Use {option}.");
+        session.Printer.WriteRaw(question);
         session.Printer.Flush();
         return await session.Printer.ReadLineAsync(ct) ?? "";
     }
 
-    /// <summary>Like <see cref="TextAsync"/>, without showing what is typed.</summary>
-    public static async Task<string> SecretAsync(CommandContext session, string question, string option, CancellationToken ct)
+    /// <summary>Like <see cref="ReadTextAsync"/>, without showing what is typed.</summary>
+    public static async Task<string> ReadSecretAsync(CommandContext session, string question, string option, CancellationToken ct)
     {
         using var hidden = session.Environment.InIsTerminal ? Terminal.HideTyping(Terminal.StandardInput) : null;
-        var secret = await TextAsync(session, question, option, ct);
-        session.Printer.Line();
+        var secret = await ReadTextAsync(session, question, option, ct);
+        session.Printer.WriteLine();
         return secret;
     }
 }

@@ -9,7 +9,7 @@ internal static class PerObjectCommandRunner
     /// <param name="act">Returns an exit code.</param>
     /// <param name="ct">If it is cancelled during an operation, the remaining names are reported.</param>
     /// <returns>12 if only some failed; if all failed, their common exit code, else 1.</returns>
-    public static async Task<int> DoAsync(CommandContext session, IReadOnlyList<string> names, Func<string, Task<int>> act, CancellationToken ct)
+    public static async Task<int> RunAsync(CommandContext session, IReadOnlyList<string> names, Func<string, Task<int>> act, CancellationToken ct)
     {
         if (names.Count == 1)
             return await act(names[0]);
@@ -24,7 +24,7 @@ internal static class PerObjectCommandRunner
             if (code is not (ExitCode.Interrupted or ExitCode.Unreachable or ExitCode.Usage))
                 continue;
             if (codes.Count < names.Count)
-                session.Printer.Note($"Skipped: {string.Join(", ", names.Skip(codes.Count))}.");
+                session.Printer.WriteNote($"Skipped: {string.Join(", ", names.Skip(codes.Count))}.");
             if (code == ExitCode.Interrupted)
                 return code;
             break;
@@ -39,12 +39,12 @@ internal static class PerObjectCommandRunner
     /// <summary>Deletes objects of one kind and prints their names.</summary>
     /// <param name="kind">As in the API's path: <c>registries</c>.</param>
     /// <param name="dryRunText">What <c>--dry-run</c> prints for a name.</param>
-    /// <inheritdoc cref="DoAsync" path="/returns"/>
+    /// <inheritdoc cref="RunAsync" path="/returns"/>
     public static Task<int> DeleteAsync(CommandContext session, string kind, IReadOnlyList<string> names, Func<string, string> dryRunText, CancellationToken ct) =>
-        DoAsync(session, names, async name =>
+        RunAsync(session, names, async name =>
         {
-            await session.Api.SendAsync(ApiRequest.Delete(session.ChangePath(kind, name)), ct);
-            session.Printer.Line(session.IsDryRun ? dryRunText(name) : name);
+            await session.Api.SendAsync(ApiRequest.Delete(session.BuildChangePath(kind, name)), ct);
+            session.Printer.WriteLine(session.IsDryRun ? dryRunText(name) : name);
             return ExitCode.Ok;
         }, ct);
 
@@ -56,7 +56,7 @@ internal static class PerObjectCommandRunner
         }
         catch (CliException e)
         {
-            session.Printer.Error(e.Message.Contains(name, StringComparison.Ordinal) ? e : e.About(name));
+            session.Printer.WriteError(e.Message.Contains(name, StringComparison.Ordinal) ? e : e.WithSubject(name));
             return e.ExitCode;
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)

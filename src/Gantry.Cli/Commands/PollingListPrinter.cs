@@ -16,14 +16,14 @@ internal static class PollingListPrinter
         CommandContext session, TableDefinition<T> shape, TimeSpan? every, Func<CancellationToken, Task<ListResponse<T>>> read, Func<ListResponse<T>, int> finish, CancellationToken ct)
         where T : class
     {
-        var view = session.View(shape);
+        var view = session.CreateListPrinter(shape);
         for (var isFirst = true; ; isFirst = false)
         {
             var list = await read(ct);
-            if (every is not null && session.Printer.IsTerminal && session.Form() is OutputFormat.Table)
-                session.Printer.Raw(HomeAndClear);
-            else if (!isFirst && session.Form() is OutputFormat.Yaml)
-                session.Printer.Line(JsonToYamlConverter.Separator);
+            if (every is not null && session.Printer.IsTerminal && session.GetOutputFormat() is OutputFormat.Table)
+                session.Printer.WriteRaw(HomeAndClear);
+            else if (!isFirst && session.GetOutputFormat() is OutputFormat.Yaml)
+                session.Printer.WriteLine(JsonToYamlConverter.Separator);
             view.Print(list);
             var code = finish(list);
             if (every is not { } wait)

@@ -23,7 +23,7 @@ internal sealed class SharedOptions(CompletionNameProvider names)
         Description = "Context to use instead of the current one",
         HelpName = "NAME",
         Recursive = true,
-        CompletionSources = { _ => names.Of(CompletionNameKind.Context) },
+        CompletionSources = { _ => names.GetNames(CompletionNameKind.Context) },
     };
 
     public Option<bool> Debug => field ??= new("--debug")

@@ -13,47 +13,47 @@ internal static class StackChangePlanFormatter
     /// <summary>Prints the plan in the format of <c>-o</c>.</summary>
     public static void PrintAs(CommandContext session, StackChangeResponse answer)
     {
-        var form = session.Form();
+        var form = session.GetOutputFormat();
         switch (form)
         {
             case OutputFormat.Json:
-                session.Printer.Line(JsonFormatter.Of(answer, ApiJsonContext.Default.StackChangeResponse));
+                session.Printer.WriteLine(JsonFormatter.Format(answer, ApiJsonContext.Default.StackChangeResponse));
                 break;
             case OutputFormat.JsonLines:
-                session.Printer.Line(JsonFormatter.Of(answer, ApiJsonContext.Default.StackChangeResponse, isIndented: false));
+                session.Printer.WriteLine(JsonFormatter.Format(answer, ApiJsonContext.Default.StackChangeResponse, isIndented: false));
                 break;
             case OutputFormat.Yaml:
-                session.Printer.Line(JsonToYamlConverter.Of(answer, ApiJsonContext.Default.StackChangeResponse));
+                session.Printer.WriteLine(JsonToYamlConverter.Convert(answer, ApiJsonContext.Default.StackChangeResponse));
                 break;
             case OutputFormat.Names or OutputFormat.Ids:
                 foreach (var service in answer.Plan.Services.Where(s => s.Kind != PlannedChangeType.None))
-                    session.Printer.Line($"{answer.Plan.Stack}_{service.Service}");
+                    session.Printer.WriteLine($"{answer.Plan.Stack}_{service.Service}");
                 break;
             case OutputFormat.Template { Text: { IsTable: false } template }:
-                session.Printer.Line(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(answer, ApiJsonContext.Default.StackChangeResponse)));
+                session.Printer.WriteLine(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(answer, ApiJsonContext.Default.StackChangeResponse)));
                 break;
             case OutputFormat.Table table:
                 Print(session.Printer, answer.Plan, answer.Warnings, showsUnchanged: table.IsWide);
                 break;
             default:
-                throw CliException.Usage("A plan cannot be printed as a table.", "Remove 'table' from --format, or use -o json to see all fields.");
+                throw CliException.CreateUsageError("A plan cannot be printed as a table.", "Remove 'table' from --format, or use -o json to see all fields.");
         }
     }
 
     public static void Print(Printer printer, StackChangePlan plan, IReadOnlyList<string> warnings, bool showsUnchanged = false)
     {
         var from = plan.FromRevision == 0 ? "new" : $"revision {plan.FromRevision}";
-        printer.Line($"Stack {plan.Stack} ({from})");
+        printer.WriteLine($"Stack {plan.Stack} ({from})");
         foreach (var service in plan.Services.Where(s => showsUnchanged || s.Kind != PlannedChangeType.None))
             PrintService(printer, service);
         PrintResources(printer, "network", plan.Networks, showsUnchanged);
         PrintResources(printer, "volume", plan.Volumes, showsUnchanged);
         foreach (var warning in warnings)
-            printer.WarningLine(warning);
-        printer.Line(Summary(plan));
+            printer.WriteWarningLine(warning);
+        printer.WriteLine(FormatSummary(plan));
     }
 
-    public static string Summary(StackChangePlan plan)
+    public static string FormatSummary(StackChangePlan plan)
     {
         if (plan.IsEmpty)
             return "No changes.";
@@ -69,20 +69,20 @@ internal static class StackChangePlanFormatter
 
     private static void PrintService(Printer printer, PlannedServiceChange service)
     {
-        printer.Line($"{Symbol(printer, service.Kind)} service {service.Service}");
+        printer.WriteLine($"{FormatSymbol(printer, service.Kind)} service {service.Service}");
         foreach (var reason in service.Reasons)
-            printer.Line($"        {TerminalTextSanitizer.Of(reason)}");
+            printer.WriteLine($"        {TerminalTextSanitizer.Sanitize(reason)}");
         if (service.MissingImage is { } image)
-            printer.Line($"        image {TerminalTextSanitizer.Of(image.Image)} ({ByteSizeFormatter.Text(image.Bytes)}) will be sent to {string.Join(", ", image.Nodes)}");
+            printer.WriteLine($"        image {TerminalTextSanitizer.Sanitize(image.Image)} ({ByteSizeFormatter.Format(image.Bytes)}) will be sent to {string.Join(", ", image.Nodes)}");
         foreach (var task in service.Tasks.Where(t => t.Kind != PlannedChangeType.None))
-            printer.Line($"      {Symbol(printer, task.Kind)} {TaskLine(service, task)}");
+            printer.WriteLine($"      {FormatSymbol(printer, task.Kind)} {FormatTaskLine(service, task)}");
     }
 
-    private static string TaskLine(PlannedServiceChange service, PlannedTaskChange task)
+    private static string FormatTaskLine(PlannedServiceChange service, PlannedTaskChange task)
     {
         var name = task.Slot > 0 ? $"{service.Service}.{task.Slot}" : service.Service;
         if (task.Blocked is { } blocked)
-            return $"{name} cannot be scheduled: {TerminalTextSanitizer.Of(blocked)}";
+            return $"{name} cannot be scheduled: {TerminalTextSanitizer.Sanitize(blocked)}";
         return (task.FromNode, task.Node) switch
         {
             ({ } from, { } to) when from != to => $"{name} from {from} to {to}",
@@ -96,18 +96,18 @@ internal static class StackChangePlanFormatter
     {
         foreach (var change in changes.Where(c => showsUnchanged || c.Kind != PlannedChangeType.None || c.Note is not null))
         {
-            var note = change.Note is { } text ? $": {TerminalTextSanitizer.Of(text)}" : "";
-            printer.Line($"{Symbol(printer, change.Kind)} {kind} {change.Name}{note}");
+            var note = change.Note is { } text ? $": {TerminalTextSanitizer.Sanitize(text)}" : "";
+            printer.WriteLine($"{FormatSymbol(printer, change.Kind)} {kind} {change.Name}{note}");
         }
     }
 
     // Four characters wide, as in terraform: -/+ is a removal and a creation.
-    private static string Symbol(Printer printer, PlannedChangeType kind) => kind switch
+    private static string FormatSymbol(Printer printer, PlannedChangeType kind) => kind switch
     {
-        PlannedChangeType.Create => "  " + printer.Paint("+", Colour.Green),
-        PlannedChangeType.Replace => printer.Paint("-/+", Colour.Yellow),
-        PlannedChangeType.Update => "  " + printer.Paint("~", Colour.Yellow),
-        PlannedChangeType.Remove => "  " + printer.Paint("-", Colour.Red),
+        PlannedChangeType.Create => "  " + printer.Colorize("+", Colour.Green),
+        PlannedChangeType.Replace => printer.Colorize("-/+", Colour.Yellow),
+        PlannedChangeType.Update => "  " + printer.Colorize("~", Colour.Yellow),
+        PlannedChangeType.Remove => "  " + printer.Colorize("-", Colour.Red),
         PlannedChangeType.None => "   ",
         PlannedChangeType.Unrecognized => "  ?",
         _ => throw new InvalidOperationException($"Unexpected type of change: {kind}."),

@@ -11,10 +11,10 @@ internal static class TimeOptionParser
     public static TimeSpan Parse(string option, string text) =>
         ApiDurationParser.TryParse(text, out var span)
             ? span
-            : throw CliException.Usage($"{option} {text}: must be a duration such as 90s, 10m or 1h30m.");
+            : throw CliException.CreateUsageError($"{option} {text}: must be a duration such as 90s, 10m or 1h30m.");
 
     /// <returns>RFC 3339 in UTC, as the API expects; null for null.</returns>
-    public static string? PointInTime(string option, string? text, DateTimeOffset now)
+    public static string? ParsePointInTime(string option, string? text, DateTimeOffset now)
     {
         const string form = "yyyy-MM-ddTHH:mm:ss.fffffffZ";
         if (text is null)
@@ -26,6 +26,6 @@ internal static class TimeOptionParser
         const DateTimeStyles styles = DateTimeStyles.AssumeLocal | DateTimeStyles.AdjustToUniversal;
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, styles, out var at)
             ? at.UtcDateTime.ToString(form, CultureInfo.InvariantCulture)
-            : throw CliException.Usage($"{option} {text}: must be an age such as 10m (ten minutes ago) or a time such as 2026-01-31T12:00:00Z.");
+            : throw CliException.CreateUsageError($"{option} {text}: must be an age such as 10m (ten minutes ago) or a time such as 2026-01-31T12:00:00Z.");
     }
 }

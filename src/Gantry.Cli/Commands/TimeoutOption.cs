@@ -12,7 +12,7 @@ internal sealed class TimeoutOption(string what, int minutes)
     };
 
     /// <returns>Null: no timeout.</returns>
-    public TimeSpan? Of(CommandContext session) => session.Get(Option) switch
+    public TimeSpan? GetTimeout(CommandContext session) => session.Get(Option) switch
     {
         null => TimeSpan.FromMinutes(minutes),
         "0" => null,

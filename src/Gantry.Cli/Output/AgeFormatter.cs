@@ -3,10 +3,10 @@ namespace Gantry.Cli.Output;
 /// <summary>Formats durations as docker does: one unit, rounded down.</summary>
 internal static class AgeFormatter
 {
-    public static string Ago(DateTimeOffset now, DateTimeOffset at) => $"{Text(now - at)} ago".ToLowerInvariant();
+    public static string FormatAgo(DateTimeOffset now, DateTimeOffset at) => $"{Format(now - at)} ago".ToLowerInvariant();
 
     /// <summary>Negative durations, from a clock that is behind the other machine's, are shown as zero.</summary>
-    public static string Text(TimeSpan span) => span switch
+    public static string Format(TimeSpan span) => span switch
     {
         { TotalSeconds: < 1 } => "Less than a second",
         { TotalSeconds: < 2 } => "1 second",
@@ -22,7 +22,7 @@ internal static class AgeFormatter
     };
 
     /// <summary>Short form for progress: <c>4.2s</c>, <c>75s</c>, <c>12m</c>.</summary>
-    public static string Short(TimeSpan span) => span switch
+    public static string FormatShort(TimeSpan span) => span switch
     {
         { TotalSeconds: < 10 } => $"{Math.Max(0, span.TotalSeconds):0.0}s",
         { TotalSeconds: < 120 } => $"{(int)span.TotalSeconds}s",

@@ -11,7 +11,7 @@ internal static class CaddyfileWriter
 {
     private const char Indent = '\t';
 
-    public static string Of(IReadOnlyList<IngressRouteItem> routes)
+    public static string Write(IReadOnlyList<IngressRouteItem> routes)
     {
         var text = new StringBuilder();
         foreach (var site in routes.GroupBy(r => r.Route[..r.Route.IndexOf('/', StringComparison.Ordinal)]).OrderBy(g => g.Key, StringComparer.Ordinal))
@@ -37,14 +37,14 @@ internal static class CaddyfileWriter
         var options = item.Options;
         text.Append(Indent).Append($"# {item.Service}\n");
         if (path.Length > 0)
-            text.Append(Indent).Append($"@{NameOf(path)} path {path} {path}{(options.Paths.Contains($"{path}*") ? "" : "/")}*\n");
-        text.Append(Indent).Append(path.Length > 0 ? $"handle @{NameOf(path)} {{\n" : "handle {\n");
-        foreach (var line in Inside(item, options, path))
+            text.Append(Indent).Append($"@{ToMatcherName(path)} path {path} {path}{(options.Paths.Contains($"{path}*") ? "" : "/")}*\n");
+        text.Append(Indent).Append(path.Length > 0 ? $"handle @{ToMatcherName(path)} {{\n" : "handle {\n");
+        foreach (var line in BuildDirectives(item, options, path))
             text.Append(Indent).Append(Indent).Append(line).Append('\n');
         text.Append(Indent).Append("}\n");
     }
 
-    private static IEnumerable<string> Inside(IngressRouteItem item, IngressRoute options, string path)
+    private static IEnumerable<string> BuildDirectives(IngressRouteItem item, IngressRoute options, string path)
     {
         foreach (var (key, isSet) in new[] { ("allow or deny", options.Allow.Count + options.Deny.Count > 0), ("cors_origins", options.CorsOrigins.Count > 0), ("forward_auth", options.ForwardAuth is not null), ("basic_auth", options.BasicAuth is not null), ("health", options.Health is not null), ("rate_limit", options.RateLimit is not null), ("replace", options.Replace is not null) })
         {
@@ -57,30 +57,30 @@ internal static class CaddyfileWriter
         if (options.MaxBodyBytes > 0)
             yield return $"request_body {{ max_size {options.MaxBodyBytes} }}".Replace("{ ", "{\n\t\t\t", StringComparison.Ordinal).Replace(" }", "\n\t\t}", StringComparison.Ordinal);
         foreach (var (name, value) in options.ResponseHeaders)
-            yield return value.Length > 0 ? $"header {name} {Quoted(value)}" : $"header -{name}";
+            yield return value.Length > 0 ? $"header {name} {Quote(value)}" : $"header -{name}";
         if (options.StripsPrefix && path.Length > 0)
             yield return $"uri strip_prefix {path}";
-        yield return AnswerOf(item, options);
+        yield return FormatHandler(item, options);
     }
 
-    private static string AnswerOf(IngressRouteItem item, IngressRoute options)
+    private static string FormatHandler(IngressRouteItem item, IngressRoute options)
     {
         if (options.Deny.Contains("0.0.0.0/0"))
             return "respond 403";
         if (options.Maintenance is { } text)
-            return $"respond {Quoted(text)} 503";
+            return $"respond {Quote(text)} 503";
         if (options.RedirectTo is { } to)
             return $"redir {to}{(new Uri(to).AbsolutePath == "/" && !to.EndsWith('/') ? "{uri}" : "")} {(options.IsPermanent ? 308 : 307)}";
         return item.Backends.Count == 0
-            ? $"respond {Quoted($"Service {item.Service} has no ready task.")} 503"
-            : $"reverse_proxy {string.Join(' ', item.Backends.Select(b => options.IsH2c ? $"h2c://{b}" : b))}{HeadersUp(options)}";
+            ? $"respond {Quote($"Service {item.Service} has no ready task.")} 503"
+            : $"reverse_proxy {string.Join(' ', item.Backends.Select(b => options.IsH2c ? $"h2c://{b}" : b))}{FormatRequestHeaders(options)}";
     }
 
-    private static string HeadersUp(IngressRoute options) => options.RequestHeaders.Count == 0
+    private static string FormatRequestHeaders(IngressRoute options) => options.RequestHeaders.Count == 0
         ? ""
-        : $" {{\n{string.Concat(options.RequestHeaders.Select(h => $"\t\t\theader_up {(h.Value.Length > 0 ? $"{h.Key} {Quoted(h.Value)}" : $"-{h.Key}")}\n"))}\t\t}}";
+        : $" {{\n{string.Concat(options.RequestHeaders.Select(h => $"\t\t\theader_up {(h.Value.Length > 0 ? $"{h.Key} {Quote(h.Value)}" : $"-{h.Key}")}\n"))}\t\t}}";
 
-    private static string NameOf(string path) => string.Concat(path.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
+    private static string ToMatcherName(string path) => string.Concat(path.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
 
-    private static string Quoted(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("{", "\\{", StringComparison.Ordinal)}\"";
+    private static string Quote(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("{", "\\{", StringComparison.Ordinal)}\"";
 }

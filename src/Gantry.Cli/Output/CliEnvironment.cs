@@ -25,7 +25,7 @@ internal sealed record CliEnvironment(
     /// <summary>Follows no-color.org: any non-empty value of NO_COLOR turns colours off.</summary>
     public bool UsesColour => OutIsTerminal && Variable("NO_COLOR") is null or "" && Variable("TERM") != "dumb";
 
-    public static CliEnvironment OfProcess() => new(
+    public static CliEnvironment FromProcess() => new(
         Environment.GetEnvironmentVariable,
         () => Environment.CurrentDirectory,
         new FileDescriptorStream(Terminal.StandardInput),
@@ -33,6 +33,6 @@ internal sealed record CliEnvironment(
         new FileDescriptorStream(Terminal.StandardError),
         Terminal.Is(Terminal.StandardInput),
         Terminal.Is(Terminal.StandardOutput),
-        () => Terminal.SizeOf(Terminal.StandardOutput)?.Columns ?? 80,
+        () => Terminal.GetSize(Terminal.StandardOutput)?.Columns ?? 80,
         TimeProvider.System);
 }

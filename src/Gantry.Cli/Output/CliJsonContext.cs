@@ -27,13 +27,13 @@ internal sealed record ServerHealthReport(bool IsHealthy, string Source, string?
 internal sealed record ComposeValidationReport(
     bool Valid, string? Stack, IReadOnlyList<string> Services, IReadOnlyList<ComposeValidationReport.ValidationProblem> Problems, IReadOnlyList<string> DeployRefusals)
 {
-    public static ComposeValidationReport Of(string? name, StackSpec? stack, IReadOnlyList<ComposeProblem> problems, Bundle bundle, IReadOnlyList<string> deployRefusals)
+    public static ComposeValidationReport Create(string? name, StackSpec? stack, IReadOnlyList<ComposeProblem> problems, Bundle bundle, IReadOnlyList<string> deployRefusals)
     {
         var isValid = stack is not null && problems.All(p => p.Severity is not ProblemSeverity.Error);
-        return new ComposeValidationReport(isValid, name, [.. stack?.Services.Select(s => s.Name) ?? []], [.. problems.Select(p => ItemOf(p, bundle))], deployRefusals);
+        return new ComposeValidationReport(isValid, name, [.. stack?.Services.Select(s => s.Name) ?? []], [.. problems.Select(p => ToItem(p, bundle))], deployRefusals);
     }
 
-    private static ValidationProblem ItemOf(ComposeProblem problem, Bundle bundle) => new(
+    private static ValidationProblem ToItem(ComposeProblem problem, Bundle bundle) => new(
         problem.SeverityName,
         problem.Code,
         problem.Message,
@@ -41,7 +41,7 @@ internal sealed record ComposeValidationReport(
         problem.File,
         problem.Line,
         problem.Column,
-        ComposeProblemFormatter.LineOf(problem, bundle));
+        ComposeProblemFormatter.GetSourceLine(problem, bundle));
 
     /// <param name="Line">From 1; 0 if the line is unknown.</param>
     /// <param name="Column">From 1.</param>

@@ -9,29 +9,29 @@ internal static class ExplanationFormatter
 {
     public static void Print(Printer printer, Explanation explanation)
     {
-        printer.Line($"{explanation.Subject}: {explanation.State}");
-        printer.Line(TerminalTextSanitizer.Of(explanation.Summary));
+        printer.WriteLine($"{explanation.Subject}: {explanation.State}");
+        printer.WriteLine(TerminalTextSanitizer.Sanitize(explanation.Summary));
         if (explanation.Facts.Count > 0)
         {
-            printer.Line();
+            printer.WriteLine();
             var width = explanation.Facts.Max(f => f.Name.Length);
             foreach (var fact in explanation.Facts)
-                printer.Line($"  {fact.Name.PadRight(width)}  {TerminalTextSanitizer.Of(fact.Value)}");
+                printer.WriteLine($"  {fact.Name.PadRight(width)}  {TerminalTextSanitizer.Sanitize(fact.Value)}");
         }
 
         PrintNodes(printer, explanation.Nodes);
         if (explanation.LastLogLines.Count > 0)
         {
-            printer.Line();
-            printer.Line("Last lines of output:");
+            printer.WriteLine();
+            printer.WriteLine("Last lines of output:");
             foreach (var line in explanation.LastLogLines)
-                printer.Line($"  {TerminalTextSanitizer.Of(line)}");
+                printer.WriteLine($"  {TerminalTextSanitizer.Sanitize(line)}");
         }
 
         if (explanation.Fix is { } fix)
         {
-            printer.Line();
-            printer.Line($"{printer.Paint("Fix:", Colour.Green)} {TerminalTextSanitizer.Of(fix)}");
+            printer.WriteLine();
+            printer.WriteLine($"{printer.Colorize("Fix:", Colour.Green)} {TerminalTextSanitizer.Sanitize(fix)}");
         }
     }
 
@@ -39,15 +39,15 @@ internal static class ExplanationFormatter
     {
         if (nodes.Count == 0)
             return;
-        printer.Line();
-        printer.Line("Nodes:");
+        printer.WriteLine();
+        printer.WriteLine("Nodes:");
         PrintScores(printer, [.. nodes.Where(n => n.Score.Count > 0)]);
         var others = nodes.Where(n => n.Score.Count == 0).ToList();
         var width = others.Select(n => n.Node.Length).DefaultIfEmpty().Max();
         foreach (var node in others)
         {
-            var fits = node.Fits ? printer.Paint("fits", Colour.Green) : printer.Paint("no", Colour.Red);
-            printer.Line($"  {node.Node.PadRight(width)}  {fits}: {TerminalTextSanitizer.Of(string.Join("; ", node.Reasons))}");
+            var fits = node.Fits ? printer.Colorize("fits", Colour.Green) : printer.Colorize("no", Colour.Red);
+            printer.WriteLine($"  {node.Node.PadRight(width)}  {fits}: {TerminalTextSanitizer.Sanitize(string.Join("; ", node.Reasons))}");
         }
     }
 
@@ -63,6 +63,6 @@ internal static class ExplanationFormatter
         ];
         var widths = Enumerable.Range(0, rows[0].Count).Select(column => rows.Max(row => row[column].Length)).ToList();
         foreach (var row in rows)
-            printer.Line(TerminalTextSanitizer.Of($"  {string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column])))}").TrimEnd());
+            printer.WriteLine(TerminalTextSanitizer.Sanitize($"  {string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column])))}").TrimEnd());
     }
 }

@@ -8,14 +8,14 @@ internal sealed record FilterKeyDefinition<T>(Func<T, IEnumerable<string>> Value
     public Func<T, string?>? Id { get; init; }
 
     public bool Matches(T item, string wanted) =>
-        Id?.Invoke(item) is { } id && wanted.Length > 0 && Begins(id, wanted)
+        Id?.Invoke(item) is { } id && wanted.Length > 0 && MatchesPrefix(id, wanted)
         || Values(item).Any(value => Match switch
         {
             FilterMatchMode.Whole => value.Equals(wanted, StringComparison.OrdinalIgnoreCase),
-            FilterMatchMode.Beginning => Begins(value, wanted),
+            FilterMatchMode.Beginning => MatchesPrefix(value, wanted),
             FilterMatchMode.Part => value.Contains(wanted, StringComparison.OrdinalIgnoreCase),
             _ => throw new InvalidOperationException($"Unexpected type of filter: {Match}."),
         });
 
-    private static bool Begins(string value, string wanted) => value.StartsWith(wanted, StringComparison.OrdinalIgnoreCase);
+    private static bool MatchesPrefix(string value, string wanted) => value.StartsWith(wanted, StringComparison.OrdinalIgnoreCase);
 }

@@ -29,10 +29,10 @@ internal sealed class FormatTemplate
                 break;
             var close = rest.IndexOf("}}", open, StringComparison.Ordinal);
             if (close < 0)
-                throw CliException.Usage($"--format: '{rest[open..]}' is missing its closing braces.");
+                throw CliException.CreateUsageError($"--format: '{rest[open..]}' is missing its closing braces.");
             if (open > 0)
                 template._parts.Add(new TemplateSegment(rest[..open], Path: null, IsJson: false));
-            template._parts.Add(Field(rest[(open + 2)..close].Trim('-', ' ')));
+            template._parts.Add(ParseField(rest[(open + 2)..close].Trim('-', ' ')));
             rest = rest[(close + 2)..];
         }
 
@@ -51,40 +51,40 @@ internal sealed class FormatTemplate
             if (part.Path is null)
                 text.Append(part.Text);
             else if (!part.IsJson && part.Path.Length == 1 && cells.TryGetValue(part.Path[0], out var cell))
-                text.Append(TerminalTextSanitizer.Of(cell));
+                text.Append(TerminalTextSanitizer.Sanitize(cell));
             else
-                text.Append(ValueOf(part, json));
+                text.Append(FormatValue(part, json));
         }
 
         return text.ToString();
     }
 
-    public string Header() =>
+    public string FormatHeader() =>
         string.Concat(_parts.Select(p => p.Path is null ? p.Text : string.Join('.', p.Path).ToUpperInvariant()));
 
-    private static TemplateSegment Field(string inside)
+    private static TemplateSegment ParseField(string inside)
     {
         var isJson = inside.StartsWith("json ", StringComparison.Ordinal);
         var path = (isJson ? inside[5..] : inside).Trim();
         var isField = path.StartsWith('.') && path.Skip(1).All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_');
         return isField
             ? new TemplateSegment(inside, path.Split('.', StringSplitOptions.RemoveEmptyEntries), isJson)
-            : throw CliException.Usage(
+            : throw CliException.CreateUsageError(
                 $"--format: cannot parse '{{{{{inside}}}}}'.", "Use fields such as {{.Name}}; for more, use -o json with jq.");
     }
 
-    private static string ValueOf(TemplateSegment part, JsonElement json)
+    private static string FormatValue(TemplateSegment part, JsonElement json)
     {
         foreach (var name in part.Path!)
         {
-            json = Member(json, name) ?? throw CliException.Usage(
+            json = FindMember(json, name) ?? throw CliException.CreateUsageError(
                 $"--format: unknown field '.{string.Join('.', part.Path)}'.", "-o json shows all fields.");
         }
 
-        return json.ValueKind == JsonValueKind.String && !part.IsJson ? TerminalTextSanitizer.Of(json.GetString() ?? "") : json.GetRawText();
+        return json.ValueKind == JsonValueKind.String && !part.IsJson ? TerminalTextSanitizer.Sanitize(json.GetString() ?? "") : json.GetRawText();
     }
 
-    private static JsonElement? Member(JsonElement json, string name)
+    private static JsonElement? FindMember(JsonElement json, string name)
     {
         if (json.ValueKind != JsonValueKind.Object)
             return null;

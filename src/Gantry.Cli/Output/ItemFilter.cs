@@ -10,13 +10,13 @@ internal sealed class ItemFilter<T>
     private ItemFilter(TableDefinition<T> shape, List<IGrouping<string, string>> wanted) => (_shape, _wanted) = (shape, wanted);
 
     /// <exception cref="CliException">Not key=value, or an unknown key.</exception>
-    public static ItemFilter<T> Of(TableDefinition<T> shape, IReadOnlyList<string> filters)
+    public static ItemFilter<T> Parse(TableDefinition<T> shape, IReadOnlyList<string> filters)
     {
         var wanted = filters.Select(Split).GroupBy(f => f.Key, f => f.Value).ToList();
         var unknown = wanted.Find(w => !shape.Filters.ContainsKey(w.Key));
         return unknown is null
             ? new ItemFilter<T>(shape, wanted)
-            : throw CliException.Usage(
+            : throw CliException.CreateUsageError(
                 $"--filter {unknown.Key}: unknown key.",
                 $"Valid keys: {string.Join(", ", shape.Filters.Keys.Order(StringComparer.Ordinal))}.");
     }
@@ -29,6 +29,6 @@ internal sealed class ItemFilter<T>
         var equals = filter.IndexOf('=');
         return equals > 0
             ? KeyValuePair.Create(filter[..equals], filter[(equals + 1)..])
-            : throw CliException.Usage($"--filter {filter}: must be key=value.");
+            : throw CliException.CreateUsageError($"--filter {filter}: must be key=value.");
     }
 }

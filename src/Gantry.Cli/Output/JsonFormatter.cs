@@ -13,11 +13,11 @@ internal static class JsonFormatter
     private static readonly JsonWriterOptions Indented = new() { Indented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static string Of<T>(T value, JsonTypeInfo<T> type, bool isIndented = true) =>
+    public static string Format<T>(T value, JsonTypeInfo<T> type, bool isIndented = true) =>
         Write(isIndented, writer => JsonSerializer.Serialize(writer, value, type));
 
     /// <summary>Writes a list as the API returns it, with the items that remain after filtering.</summary>
-    public static string OfList<T>(IEnumerable<T> items, ListResponse<T> list, JsonTypeInfo<T> type) => Write(isIndented: true, writer =>
+    public static string FormatList<T>(IEnumerable<T> items, ListResponse<T> list, JsonTypeInfo<T> type) => Write(isIndented: true, writer =>
     {
         writer.WriteStartObject();
         writer.WriteStartArray("items");
@@ -36,7 +36,7 @@ internal static class JsonFormatter
 
     /// <summary>Indents existing JSON; members that this version does not know are kept.</summary>
     /// <exception cref="CliException">Not valid JSON.</exception>
-    public static string Of(ReadOnlyMemory<byte> json)
+    public static string Format(ReadOnlyMemory<byte> json)
     {
         try
         {
@@ -45,7 +45,7 @@ internal static class JsonFormatter
         }
         catch (JsonException e)
         {
-            throw CliException.OfStranger($"Cannot read the server's response: {e.Message}", e);
+            throw CliException.CreateIncompatibleServerError($"Cannot read the server's response: {e.Message}", e);
         }
     }
 

@@ -13,9 +13,9 @@ internal static class JsonToYamlConverter
 
     private static readonly string[] Words = ["true", "false", "null", "yes", "no", "on", "off", "y", "n", "~"];
 
-    public static string Of<T>(T value, JsonTypeInfo<T> type) => Of(JsonSerializer.SerializeToElement(value, type));
+    public static string Convert<T>(T value, JsonTypeInfo<T> type) => Convert(JsonSerializer.SerializeToElement(value, type));
 
-    public static string Of(JsonElement json)
+    public static string Convert(JsonElement json)
     {
         var text = new StringBuilder();
         WriteBlock(text, json, indent: 0);
@@ -29,17 +29,17 @@ internal static class JsonToYamlConverter
         else if (json.ValueKind == JsonValueKind.Array && json.GetArrayLength() > 0)
             WriteItems(text, json, indent);
         else
-            text.Append(Scalar(json)).Append('\n');
+            text.Append(FormatScalar(json)).Append('\n');
     }
 
     private static void WriteMembers(StringBuilder text, JsonElement json, int indent)
     {
         foreach (var member in json.EnumerateObject())
         {
-            text.Append(' ', indent).Append(Word(member.Name)).Append(':');
+            text.Append(' ', indent).Append(FormatString(member.Name)).Append(':');
             if (!IsNested(member.Value))
             {
-                text.Append(' ').Append(Scalar(member.Value)).Append('\n');
+                text.Append(' ').Append(FormatScalar(member.Value)).Append('\n');
                 continue;
             }
 
@@ -55,7 +55,7 @@ internal static class JsonToYamlConverter
             text.Append(' ', indent).Append("- ");
             if (!IsNested(item))
             {
-                text.Append(Scalar(item)).Append('\n');
+                text.Append(FormatScalar(item)).Append('\n');
                 continue;
             }
 
@@ -70,9 +70,9 @@ internal static class JsonToYamlConverter
         (json.ValueKind == JsonValueKind.Object && json.EnumerateObject().Any()) ||
         (json.ValueKind == JsonValueKind.Array && json.GetArrayLength() > 0);
 
-    private static string Scalar(JsonElement json) => json.ValueKind switch
+    private static string FormatScalar(JsonElement json) => json.ValueKind switch
     {
-        JsonValueKind.String => Word(json.GetString() ?? ""),
+        JsonValueKind.String => FormatString(json.GetString() ?? ""),
         JsonValueKind.Object => "{}",
         JsonValueKind.Array => "[]",
         JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False or JsonValueKind.Null => json.GetRawText(),
@@ -80,7 +80,7 @@ internal static class JsonToYamlConverter
         _ => throw new InvalidOperationException($"Cannot write {json.ValueKind} as YAML."),
     };
 
-    private static string Word(string value)
+    private static string FormatString(string value)
     {
         var isPlain = value.Length > 0 && (char.IsAsciiLetter(value[0]) || value[0] is '/' or '_') &&
             value.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/' or ' ' or '@' or '+' or ':') &&

@@ -15,19 +15,19 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
         switch (form)
         {
             case OutputFormat.Json:
-                printer.Line(JsonFormatter.OfList(items, list, shape.Json));
+                printer.WriteLine(JsonFormatter.FormatList(items, list, shape.Json));
                 break;
             case OutputFormat.Yaml:
                 PrintYaml(items, list);
                 break;
             case OutputFormat.Table table:
-                PrintLines(TableOf(items, table.IsWide).Lines());
+                PrintLines(BuildTable(items, table.IsWide).FormatLines());
                 break;
             case OutputFormat.Template { Text.IsTable: true } template:
                 PrintTemplateTable(items, template.Text);
                 break;
             default:
-                PrintLines(Lines(items));
+                PrintLines(FormatLines(items));
                 break;
         }
     }
@@ -36,9 +36,9 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
     public void PrintOne(T item)
     {
         if (form is OutputFormat.Json)
-            printer.Line(JsonFormatter.Of(item, shape.Json));
+            printer.WriteLine(JsonFormatter.Format(item, shape.Json));
         else if (form is OutputFormat.Yaml)
-            printer.Line(JsonToYamlConverter.Of(item, shape.Json));
+            printer.WriteLine(JsonToYamlConverter.Convert(item, shape.Json));
         else
             Print(new ListResponse<T>([item], ""));
     }
@@ -52,11 +52,11 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
         if (!filter.Matches(item))
             return;
         if (form is OutputFormat.Table table)
-            PrintLines(TableOf([item], table.IsWide).RowLines());
+            PrintLines(BuildTable([item], table.IsWide).FormatRowLines());
         else if (form is OutputFormat.Yaml)
-            PrintLines([JsonToYamlConverter.Separator, JsonToYamlConverter.Of(item, shape.Json)]);
+            PrintLines([JsonToYamlConverter.Separator, JsonToYamlConverter.Convert(item, shape.Json)]);
         else
-            PrintLines(Lines([item]));
+            PrintLines(FormatLines([item]));
     }
 
     /// <summary>Prints that an item was removed, in formats for people and in YAML. Lists of names or ids cannot show this.</summary>
@@ -65,40 +65,40 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
         if (!filter.Matches(item))
             return;
         if (form is OutputFormat.Table)
-            printer.Line($"{shape.Name(item)} was removed.");
+            printer.WriteLine($"{shape.Name(item)} was removed.");
         else if (form is OutputFormat.Yaml)
             PrintLines([JsonToYamlConverter.Separator, $"removed: {shape.Name(item)}"]);
     }
 
-    public bool Shows(T item) => filter.Matches(item);
+    public bool IsVisible(T item) => filter.Matches(item);
 
-    private IEnumerable<string> Lines(List<T> items) => form switch
+    private IEnumerable<string> FormatLines(List<T> items) => form switch
     {
         OutputFormat.Ids => items.Select(shape.Id),
         OutputFormat.Names => items.Select(shape.Name),
-        OutputFormat.Template template => items.Select((item, i) => Templated(items, i, template.Text)),
-        _ => items.Select(item => JsonFormatter.Of(item, shape.Json, isIndented: false)),
+        OutputFormat.Template template => items.Select((item, i) => RenderTemplate(items, i, template.Text)),
+        _ => items.Select(item => JsonFormatter.Format(item, shape.Json, isIndented: false)),
     };
 
     private void PrintLines(IEnumerable<string> lines)
     {
         foreach (var line in lines)
-            printer.Line(line);
+            printer.WriteLine(line);
     }
 
     private void PrintYaml(List<T> items, ListResponse<T> list)
     {
-        using var json = JsonDocument.Parse(JsonFormatter.OfList(items, list, shape.Json));
-        printer.Line(JsonToYamlConverter.Of(json.RootElement));
+        using var json = JsonDocument.Parse(JsonFormatter.FormatList(items, list, shape.Json));
+        printer.WriteLine(JsonToYamlConverter.Convert(json.RootElement));
     }
 
-    private TextTable TableOf(List<T> items, bool isWide)
+    private TextTable BuildTable(List<T> items, bool isWide)
     {
         var columns = shape.Columns.Where(c => isWide || !c.IsWide).ToList();
         var table = new TextTable([.. columns.Select(c => c.Header)]);
         for (var i = 0; i < items.Count; i++)
         {
-            var context = ContextOf(items, i, isFull);
+            var context = CreateCellContext(items, i, isFull);
             table.Add([.. columns.Select(c => c.Text(items[i], context))]);
         }
 
@@ -107,20 +107,20 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
 
     private void PrintTemplateTable(List<T> items, FormatTemplate template)
     {
-        var table = new TextTable(template.Header().Split('\t'));
+        var table = new TextTable(template.FormatHeader().Split('\t'));
         for (var i = 0; i < items.Count; i++)
-            table.Add(Templated(items, i, template).Split('\t'));
-        PrintLines(table.Lines());
+            table.Add(RenderTemplate(items, i, template).Split('\t'));
+        PrintLines(table.FormatLines());
     }
 
-    private string Templated(List<T> items, int index, FormatTemplate template)
+    private string RenderTemplate(List<T> items, int index, FormatTemplate template)
     {
-        var context = ContextOf(items, index, isFull);
+        var context = CreateCellContext(items, index, isFull);
         var cells = shape.Columns.ToDictionary(
             c => c.Header.Replace(" ", ""), c => c.Text(items[index], context), StringComparer.OrdinalIgnoreCase);
         return template.Write(cells, JsonSerializer.SerializeToElement(items[index], shape.Json));
     }
 
-    private TableCellContext<T> ContextOf(List<T> items, int index, bool full) =>
+    private TableCellContext<T> CreateCellContext(List<T> items, int index, bool full) =>
         new(printer.Environment.Time.GetUtcNow(), full, index > 0 ? items[index - 1] : null);
 }

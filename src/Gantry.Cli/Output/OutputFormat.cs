@@ -8,14 +8,14 @@ internal abstract record OutputFormat
     }
 
     /// <exception cref="CliException">Unknown format.</exception>
-    public static OutputFormat Of(string? output, string? format, bool isQuiet, OutputFormat fallback)
+    public static OutputFormat Parse(string? output, string? format, bool isQuiet, OutputFormat fallback)
     {
         if (isQuiet && (output ?? format) is not null)
-            throw CliException.Usage($"-q cannot be used with {(output is null ? "--format" : "-o")}.");
+            throw CliException.CreateUsageError($"-q cannot be used with {(output is null ? "--format" : "-o")}.");
         if (isQuiet)
             return new Ids();
         if (output is not null && format is not null)
-            throw CliException.Usage("-o and --format cannot be used together.");
+            throw CliException.CreateUsageError("-o and --format cannot be used together.");
         return (output, format) switch
         {
             (null, null) => fallback,
@@ -26,7 +26,7 @@ internal abstract record OutputFormat
             ("name", _) => new Names(),
             (_, "json" or "{{json .}}") => new JsonLines(),
             (_, { } template) => new Template(FormatTemplate.Parse(template)),
-            _ => throw CliException.Usage($"-o {output}: must be table, wide, json, yaml or name."),
+            _ => throw CliException.CreateUsageError($"-o {output}: must be table, wide, json, yaml or name."),
         };
     }
 

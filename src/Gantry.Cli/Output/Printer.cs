@@ -11,56 +11,56 @@ internal sealed class Printer(CliEnvironment environment)
 
     public bool IsTerminal => environment.OutIsTerminal;
 
-    public void Line(string text = "")
+    public void WriteLine(string text = "")
     {
         environment.Out.Write(text);
         environment.Out.Write('\n');
     }
 
     /// <summary>Writes text unchanged, for example a part of a redrawn screen.</summary>
-    public void Raw(string text) => environment.Out.Write(text);
+    public void WriteRaw(string text) => environment.Out.Write(text);
 
     /// <summary>Flushes the output.</summary>
     public void Flush() => environment.Out.Flush();
 
     /// <summary>Prints information for the user that scripts need not parse.</summary>
-    public void Note(string text) => ErrorLine(text);
+    public void WriteNote(string text) => WriteErrorLine(text);
 
     /// <summary>Prints a warning, each text only once: a change would repeat the warnings of the plan that was confirmed.</summary>
-    public void Warning(string text)
+    public void WriteWarning(string text)
     {
         if (_warned.Add(text))
-            ErrorLine($"warning: {Indented(text, "  ")}");
+            WriteErrorLine($"warning: {Indent(text, "  ")}");
     }
 
     /// <summary>Prints a warning as part of the output.</summary>
-    public void WarningLine(string text)
+    public void WriteWarningLine(string text)
     {
         _warned.Add(text);
-        Line($"  {Paint("!", Colour.Yellow)} {Indented(text, "    ")}");
+        WriteLine($"  {Colorize("!", Colour.Yellow)} {Indent(text, "    ")}");
     }
 
     // Keeps line breaks: a quoted line of a compose file has a caret below it, which only makes sense on a separate line.
-    private static string Indented(string text, string indent) => string.Join($"\n{indent}", text.Split('\n').Select(TerminalTextSanitizer.Of));
+    private static string Indent(string text, string indent) => string.Join($"\n{indent}", text.Split('\n').Select(TerminalTextSanitizer.Sanitize));
 
-    public void Error(CliException problem)
+    public void WriteError(CliException problem)
     {
         FlushIfRead();
-        ErrorLine($"error: {TerminalTextSanitizer.Of(problem.Message)}");
+        WriteErrorLine($"error: {TerminalTextSanitizer.Sanitize(problem.Message)}");
         foreach (var detail in problem.Details)
-            ErrorLine($"  {TerminalTextSanitizer.Of(detail)}");
+            WriteErrorLine($"  {TerminalTextSanitizer.Sanitize(detail)}");
         if (problem.Hint is { } hint)
-            Hint(hint);
+            WriteHint(hint);
     }
 
     /// <summary>Prints a suggestion for the next step.</summary>
-    public void Hint(string text)
+    public void WriteHint(string text)
     {
         FlushIfRead();
-        ErrorLine($"hint: {TerminalTextSanitizer.Of(text)}");
+        WriteErrorLine($"hint: {TerminalTextSanitizer.Sanitize(text)}");
     }
 
-    public string Paint(string text, Colour colour) =>
+    public string Colorize(string text, Colour colour) =>
         environment.UsesColour && text.Length > 0 ? $"\e[{(int)colour}m{text}\e[0m" : text;
 
     /// <summary>Asks on the terminal; any answer but y or yes means no.</summary>
@@ -95,7 +95,7 @@ internal sealed class Printer(CliEnvironment environment)
         }
     }
 
-    private void ErrorLine(string text)
+    private void WriteErrorLine(string text)
     {
         try
         {

@@ -7,7 +7,7 @@ internal static class Sparkline
 
     /// <param name="values">One bar for each; a space for null.</param>
     /// <param name="least">The smallest value that may fill the height, so that noise stays flat.</param>
-    public static string Text(IReadOnlyList<double?> values, double least)
+    public static string Render(IReadOnlyList<double?> values, double least)
     {
         var highest = Math.Max(least, values.Max() ?? 0);
         return string.Concat(values.Select(v => v is { } value ? Bars[(int)Math.Round(value / highest * (Bars.Length - 1))] : ' '));

@@ -19,7 +19,7 @@ internal static partial class Terminal
     public static bool Is(int descriptor) => IsTerminal(descriptor) == 1;
 
     /// <returns>Null if the descriptor is not a terminal.</returns>
-    public static unsafe TerminalSize? SizeOf(int descriptor)
+    public static unsafe TerminalSize? GetSize(int descriptor)
     {
         var size = stackalloc ushort[4];
         return GetWindowSize(descriptor, WindowSizeRequest, size) == 0 && size[1] > 0

@@ -12,7 +12,7 @@ internal static class TerminalTextSanitizer
     private const char StringTerminator = '\u009c';
 
     /// <summary>Keeps tabs; line ends within the text become spaces.</summary>
-    public static string Of(string text)
+    public static string Sanitize(string text)
     {
         if (!text.AsSpan().ContainsAnyInRange('\0', '\x1f') && !text.AsSpan().ContainsAnyInRange('\x7f', '\x9f'))
             return text;
@@ -22,7 +22,7 @@ internal static class TerminalTextSanitizer
         {
             var c = text[i];
             if (c is Escape or '\u009b' or '\u009d')
-                i = SequenceEnd(text, i);
+                i = FindSequenceEnd(text, i);
             else if (c is '\n' && i < text.Length - 1)
                 plain.Append(' ');
             else if (c is '\t' || !char.IsControl(c))
@@ -33,7 +33,7 @@ internal static class TerminalTextSanitizer
     }
 
     /// <summary>Returns the index of the last character of the sequence that starts at <paramref name="start"/>.</summary>
-    private static int SequenceEnd(string text, int start)
+    private static int FindSequenceEnd(string text, int start)
     {
         var kind = text[start];
         var i = start;
@@ -46,28 +46,28 @@ internal static class TerminalTextSanitizer
 
         return kind switch
         {
-            '\u009b' => ControlEnd(text, i + 1),
-            '\u009d' => StringEnd(text, i + 1),
-            _ => SimpleEnd(text, i),
+            '\u009b' => FindControlEnd(text, i + 1),
+            '\u009d' => FindStringEnd(text, i + 1),
+            _ => FindSimpleEnd(text, i),
         };
     }
 
     // ESC, any intermediate bytes, one final byte.
-    private static int SimpleEnd(string text, int i)
+    private static int FindSimpleEnd(string text, int i)
     {
         while (i < text.Length - 1 && text[i] is >= ' ' and <= '/')
             i++;
         return i;
     }
 
-    private static int ControlEnd(string text, int i)
+    private static int FindControlEnd(string text, int i)
     {
         while (i < text.Length && text[i] is >= ' ' and <= '?')
             i++;
         return Math.Min(i, text.Length - 1);
     }
 
-    private static int StringEnd(string text, int i)
+    private static int FindStringEnd(string text, int i)
     {
         for (; i < text.Length; i++)
         {

@@ -12,27 +12,27 @@ internal sealed class TextTable(IReadOnlyList<string> headers)
 
     private readonly List<IReadOnlyList<string>> _rows = [];
 
-    public void Add(IReadOnlyList<string> cells) => _rows.Add([.. cells.Select(TerminalTextSanitizer.Of)]);
+    public void Add(IReadOnlyList<string> cells) => _rows.Add([.. cells.Select(TerminalTextSanitizer.Sanitize)]);
 
-    public IEnumerable<string> Lines()
+    public IEnumerable<string> FormatLines()
     {
-        var widths = Widths();
-        yield return Line(headers, widths);
+        var widths = MeasureWidths();
+        yield return FormatLine(headers, widths);
         foreach (var row in _rows)
-            yield return Line(row, widths);
+            yield return FormatLine(row, widths);
     }
 
     /// <summary>Returns the rows without the headers, with columns at least as wide as these.</summary>
-    public IEnumerable<string> RowLines()
+    public IEnumerable<string> FormatRowLines()
     {
-        var widths = Widths();
-        return _rows.Select(row => Line(row, widths));
+        var widths = MeasureWidths();
+        return _rows.Select(row => FormatLine(row, widths));
     }
 
-    private int[] Widths() =>
+    private int[] MeasureWidths() =>
         [.. headers.Select((header, i) => Math.Max(header.Length, _rows.Count == 0 ? 0 : _rows.Max(r => r[i].Length)))];
 
-    private static string Line(IReadOnlyList<string> cells, int[] widths)
+    private static string FormatLine(IReadOnlyList<string> cells, int[] widths)
     {
         var line = new StringBuilder();
         for (var i = 0; i < cells.Count; i++)

@@ -11,24 +11,24 @@ internal sealed record BinaryUpload(string Path, string? Architecture, string Ha
 {
     /// <param name="named">Path of another binary than this one.</param>
     /// <exception cref="CliException">There is no binary that can be copied.</exception>
-    public static async Task<BinaryUpload> OfAsync(string? named, CancellationToken ct)
+    public static async Task<BinaryUpload> CreateAsync(string? named, CancellationToken ct)
     {
         if (named is null && File.Exists(System.IO.Path.Combine(AppContext.BaseDirectory, "gantry.dll")))
-            throw CliException.Usage("This development build consists of several files and cannot be copied to another machine.", "Build a single binary with ./dev publish, then run it or pass it with --binary.");
+            throw CliException.CreateUsageError("This development build consists of several files and cannot be copied to another machine.", "Build a single binary with ./dev publish, then run it or pass it with --binary.");
         var path = named ?? Environment.ProcessPath ?? throw new InvalidOperationException("Cannot determine the path of the running binary.");
         try
         {
             await using var file = File.OpenRead(path);
             var hash = Convert.ToHexStringLower(await SHA256.HashDataAsync(file, ct));
-            return new BinaryUpload(path, named is null ? KernelName(RuntimeInformation.ProcessArchitecture) : null, hash, file.Length);
+            return new BinaryUpload(path, named is null ? ToKernelName(RuntimeInformation.ProcessArchitecture) : null, hash, file.Length);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CliException.Usage($"Cannot read the binary: {e.Message}", "Specify another file with --binary.");
+            throw CliException.CreateUsageError($"Cannot read the binary: {e.Message}", "Specify another file with --binary.");
         }
     }
 
-    private static string KernelName(Architecture architecture)
+    private static string ToKernelName(Architecture architecture)
     {
         if (architecture == System.Runtime.InteropServices.Architecture.X64)
             return "x86_64";

@@ -10,7 +10,7 @@ internal sealed record ProcessResult(int ExitCode, string Output, string Errors)
     /// <param name="input">Sent to the program completely; null sends nothing.</param>
     /// <exception cref="CliException">The program is not installed.</exception>
     /// <exception cref="TimeoutException">The program timed out and was killed.</exception>
-    public static async Task<ProcessResult> OfAsync(string program, IEnumerable<string> arguments, Stream? input, TimeSpan within, CancellationToken ct)
+    public static async Task<ProcessResult> RunAsync(string program, IEnumerable<string> arguments, Stream? input, TimeSpan within, CancellationToken ct)
     {
         using var process = new Process();
         process.StartInfo = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };

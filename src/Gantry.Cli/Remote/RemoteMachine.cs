@@ -22,9 +22,9 @@ internal sealed record RemoteMachine(
         // The user's shell may print greetings in between.
         var found = text.Split('\n').Select(l => l.Trim().Split('=', 2)).Where(w => w.Length == 2).GroupBy(w => w[0]).ToDictionary(g => g.Key, g => g.Last()[1]);
         return new RemoteMachine(
-            Of("os"), Of("arch"), Of("system"), Of("root"), Of("installer"), Of("systemd") == "yes", Of("tools") == "yes", Of("engine"), Of("gantry"), Of("server") == "yes",
-            Of("node") is { Length: > 0 } node ? NodeId.Parse(node) : null);
+            GetValue("os"), GetValue("arch"), GetValue("system"), GetValue("root"), GetValue("installer"), GetValue("systemd") == "yes", GetValue("tools") == "yes", GetValue("engine"), GetValue("gantry"), GetValue("server") == "yes",
+            GetValue("node") is { Length: > 0 } node ? NodeId.Parse(node) : null);
 
-        string Of(string key) => found.GetValueOrDefault(key, "");
+        string GetValue(string key) => found.GetValueOrDefault(key, "");
     }
 }

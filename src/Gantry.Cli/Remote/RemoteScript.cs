@@ -16,7 +16,7 @@ internal sealed record RemoteScript(string Name, string Step, bool NeedsRoot)
     public static readonly RemoteScript AwaitJoin = new("await-join.sh", "join the cluster", NeedsRoot: true);
 
     /// <summary>Reads a file that is embedded in the binary: a script or the systemd unit.</summary>
-    public static string Text(string name)
+    public static string ReadResource(string name)
     {
         using var stream = typeof(RemoteScript).Assembly.GetManifestResourceStream($"remote/{name}")
             ?? throw new InvalidOperationException($"The gantry binary does not contain {name}.");
@@ -26,8 +26,8 @@ internal sealed record RemoteScript(string Name, string Step, bool NeedsRoot)
 
     /// <summary>Builds a command that works in any login shell.</summary>
     /// <param name="throughSudo">True if the login user is not root.</param>
-    public string CommandLine(IEnumerable<string> arguments, bool throughSudo) =>
-        $"{(NeedsRoot && throughSudo ? "sudo -n " : "")}sh -c {Quoted(Text(Name))} gantry {string.Join(' ', arguments.Select(Quoted))}".TrimEnd();
+    public string BuildCommandLine(IEnumerable<string> arguments, bool throughSudo) =>
+        $"{(NeedsRoot && throughSudo ? "sudo -n " : "")}sh -c {Quote(ReadResource(Name))} gantry {string.Join(' ', arguments.Select(Quote))}".TrimEnd();
 
-    private static string Quoted(string text) => $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+    private static string Quote(string text) => $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

@@ -21,7 +21,7 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
         ProcessResult run;
         try
         {
-            run = await ProcessResult.OfAsync("ssh", [.. settings.ArgumentsFor(target), script.CommandLine(arguments, throughSudo)], input, within, ct);
+            run = await ProcessResult.RunAsync("ssh", [.. settings.BuildArguments(target), script.BuildCommandLine(arguments, throughSudo)], input, within, ct);
         }
         catch (TimeoutException)
         {
@@ -33,11 +33,11 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
         if (run.ExitCode == 0)
             return run.Output.TrimEnd();
         throw run.ExitCode == OwnFailure
-            ? await ConnectionAsync(run, script, ct)
-            : new CliException(ExitCode.Error, $"{target}: could not {script.Step} (exit code {run.ExitCode}).", advice) { Details = LastWords(run) };
+            ? await CreateConnectionErrorAsync(run, script, ct)
+            : new CliException(ExitCode.Error, $"{target}: could not {script.Step} (exit code {run.ExitCode}).", advice) { Details = GetLastLines(run) };
     }
 
-    private async Task<CliException> ConnectionAsync(ProcessResult run, RemoteScript script, CancellationToken ct)
+    private async Task<CliException> CreateConnectionErrorAsync(ProcessResult run, RemoteScript script, CancellationToken ct)
     {
         if (run.Errors.Contains("IDENTIFICATION HAS CHANGED", StringComparison.Ordinal))
         {
@@ -46,7 +46,7 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
                 $"The host key of {target} has changed; nothing was sent.",
                 $"If the machine was reinstalled, run ssh-keygen -R {target.Host} and retry. If not, someone may be intercepting the connection.")
             {
-                Details = LastWords(run),
+                Details = GetLastLines(run),
             };
         }
 
@@ -57,11 +57,11 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
                 $"{target}: could not {script.Step}: SSH connection failed.",
                 $"Test the connection with: ssh {target.Login} true. Set a key with --identity and other options with --ssh-option.")
             {
-                Details = LastWords(run),
+                Details = GetLastLines(run),
             };
         }
 
-        var fingerprint = settings.KnownHosts is null ? SshHostKeyReader.FingerprintToTell(await SshHostKeyReader.ShownAsync(target, settings, ct)) : null;
+        var fingerprint = settings.KnownHosts is null ? SshHostKeyReader.GetPreferredFingerprint(await SshHostKeyReader.FetchKeysAsync(target, settings, ct)) : null;
         return new CliException(
             ExitCode.Error,
             fingerprint is null ? $"The host key of {target} does not match --host-key; nothing was sent." : $"The host key of {target} is not known on this machine; nothing was sent. Its fingerprint is {fingerprint}.",
@@ -70,6 +70,6 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
                 : $"To verify the fingerprint, run ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub on the machine. If it matches, retry with --host-key {fingerprint}.");
     }
 
-    private static string[] LastWords(ProcessResult run) =>
+    private static string[] GetLastLines(ProcessResult run) =>
         [.. $"{run.Output}\n{run.Errors}".Split('\n').Select(l => l.TrimEnd()).Where(l => l.Length > 0).TakeLast(MostLastWords)];
 }

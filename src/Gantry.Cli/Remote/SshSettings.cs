@@ -15,18 +15,18 @@ internal sealed record SshSettings(string? Identity, IReadOnlyList<string> Optio
     private static readonly string[] NotChecking = ["no", "off", "accept-new"];
 
     /// <exception cref="CliException">An option would accept the machine's host key without checking it.</exception>
-    public void Refuse()
+    public void Validate()
     {
         foreach (var option in Options)
         {
             if (option.Split(['=', ' '], 2) is not [var name, var value])
-                throw CliException.Usage($"--ssh-option '{option}' is not a valid SSH option.", "Use KEY=VALUE, for example ProxyJump=gate.example.");
+                throw CliException.CreateUsageError($"--ssh-option '{option}' is not a valid SSH option.", "Use KEY=VALUE, for example ProxyJump=gate.example.");
             if (name.Trim().Equals("StrictHostKeyChecking", StringComparison.OrdinalIgnoreCase) && NotChecking.Contains(value.Trim().ToLowerInvariant()))
-                throw CliException.Usage("Host key checks cannot be disabled, because a join token is sent over the SSH connection.", "Set the expected key with --host-key SHA256:… (shown on the machine by ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub).");
+                throw CliException.CreateUsageError("Host key checks cannot be disabled, because a join token is sent over the SSH connection.", "Set the expected key with --host-key SHA256:… (shown on the machine by ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub).");
         }
     }
 
-    public IReadOnlyList<string> ArgumentsFor(SshTarget target)
+    public IReadOnlyList<string> BuildArguments(SshTarget target)
     {
         List<string> all = ["-T", "-o", "ClearAllForwardings=yes", "-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=15", "-o", "ServerAliveCountMax=4", "-o", $"BatchMode={(CanAsk ? "no" : "yes")}"];
         if (KnownHosts is not null)

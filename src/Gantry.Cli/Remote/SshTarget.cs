@@ -28,7 +28,7 @@ internal sealed record SshTarget(string? User, string Host, int? Port)
         var isClean = host.Length > 0 && host[0] != '-' && user is not ("" or ['-', ..]) && !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c));
         return isClean && (port.Length == 0 || isPort)
             ? new SshTarget(user, host, isPort ? int.Parse(port[1..], CultureInfo.InvariantCulture) : null)
-            : throw CliException.Usage($"'{text}' is not a valid SSH address.", "Use an address such as root@192.0.2.7, admin@host.example:2222 or root@[2001:db8::7]:22.");
+            : throw CliException.CreateUsageError($"'{text}' is not a valid SSH address.", "Use an address such as root@192.0.2.7, admin@host.example:2222 or root@[2001:db8::7]:22.");
     }
 
     /// <summary>In ssh's form, without the port, which needs <c>-p</c>.</summary>

@@ -89,8 +89,8 @@ internal sealed class InterpolationStage
 
         _at = scalar.Position;
         var text = _template.Expand(scalar.Text, out var error);
-        if (!_budget.SpendCharacters(Math.Max(text?.Length ?? 0, _template.Spent)))
-            _log.Error(_at, "interpolation_too_large", $"After interpolation, the values are larger than {ComposeExpansionLimits.MaxCharacters / (1024 * 1024)} MiB.");
+        if (!_budget.TryAddCharacters(Math.Max(text?.Length ?? 0, _template.Spent)))
+            _log.AddError(_at, "interpolation_too_large", $"After interpolation, the values are larger than {ComposeExpansionLimits.MaxCharacters / (1024 * 1024)} MiB.");
 
         // The value of a variable is always text; keys that need numbers and booleans parse them from text.
         if (text is not null)
@@ -98,9 +98,9 @@ internal sealed class InterpolationStage
 
         var path = string.Join('.', _path.Reverse());
         if (error is { IsRequired: true })
-            _log.Broken(_at, "variable_required", $"{error.Message} ({path})", "Set the variable in the environment or in .env.");
+            _log.AddFatalError(_at, "variable_required", $"{error.Message} ({path})", "Set the variable in the environment or in .env.");
         else
-            _log.Broken(_at, "interpolation_syntax", $"Invalid interpolation in {path}: {error?.Message}");
+            _log.AddFatalError(_at, "interpolation_syntax", $"Invalid interpolation in {path}: {error?.Message}");
         return scalar with { Text = "", Kind = ScalarKind.Text };
     }
 

@@ -6,7 +6,7 @@ namespace Gantry.Compose.Interpolation;
 internal static class ReferencedVariableFinder
 {
     /// <summary>Sorted. Empty for a text that is not valid YAML: reading it later reports why.</summary>
-    public static IReadOnlyCollection<string> Of(string text)
+    public static IReadOnlyCollection<string> Find(string text)
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var document in YamlParser.Read("", text, new ComposeProblemCollector()) ?? [])

@@ -68,7 +68,7 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
             else if (VariableReferenceParser.ReadAt(text, i, out error) is { } reference)
             {
                 from = reference.End;
-                if (Value(reference, depth, out error) is not { } value || !Fits(value, out error))
+                if (ResolveValue(reference, depth, out error) is not { } value || !TryReserveLength(value, out error))
                     return null;
                 result.Append(value);
                 continue;
@@ -82,14 +82,14 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
         return result.Append(text, from, text.Length - from).ToString();
     }
 
-    private bool Fits(string value, out InterpolationError? error)
+    private bool TryReserveLength(string value, out InterpolationError? error)
     {
         Spent += value.Length;
         error = Spent > MaxLength ? new InterpolationError(false, $"After interpolation, the value is larger than {MaxLength / (1024 * 1024)} MiB.") : null;
         return error is null;
     }
 
-    private string? Value(VariableReference reference, int depth, out InterpolationError? error)
+    private string? ResolveValue(VariableReference reference, int depth, out InterpolationError? error)
     {
         error = null;
         var value = find(reference.Name);

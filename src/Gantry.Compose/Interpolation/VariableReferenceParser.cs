@@ -16,16 +16,16 @@ internal static class VariableReferenceParser
         if (text[next] is '{')
             return ReadBraced(text, start, out error);
 
-        var end = NameEnd(text, next);
+        var end = FindNameEnd(text, next);
         return end == next ? null : new VariableReference(text[next..end], "", "", end);
     }
 
     private static VariableReference? ReadBraced(string text, int start, out InterpolationError? error)
     {
         var nameStart = start + 2;
-        var nameEnd = NameEnd(text, nameStart);
+        var nameEnd = FindNameEnd(text, nameStart);
         var rest = text.AsSpan(nameEnd);
-        error = Invalid(text, start);
+        error = CreateSyntaxError(text, start);
         if (nameEnd == nameStart || rest.IsEmpty)
             return null;
 
@@ -40,7 +40,7 @@ internal static class VariableReferenceParser
             if (!rest.StartsWith(candidate))
                 continue;
             var argument = nameEnd + candidate.Length;
-            var close = ClosingBrace(text, argument);
+            var close = FindClosingBrace(text, argument);
             if (close < 0)
                 return null;
             error = null;
@@ -50,7 +50,7 @@ internal static class VariableReferenceParser
         return null;
     }
 
-    private static int NameEnd(string text, int start)
+    private static int FindNameEnd(string text, int start)
     {
         var end = start;
         while (end < text.Length && (text[end] is '_' || char.IsAsciiLetter(text[end]) || (end > start && char.IsAsciiDigit(text[end]))))
@@ -58,7 +58,7 @@ internal static class VariableReferenceParser
         return end;
     }
 
-    private static int ClosingBrace(string text, int start)
+    private static int FindClosingBrace(string text, int start)
     {
         var open = 1;
         for (var i = start; i < text.Length; i++)
@@ -76,7 +76,7 @@ internal static class VariableReferenceParser
         return -1;
     }
 
-    private static InterpolationError Invalid(string text, int start)
+    private static InterpolationError CreateSyntaxError(string text, int start)
     {
         var shown = text.Substring(start, Math.Min(40, text.Length - start));
         return new InterpolationError(false, $"{ComposeProblemCollector.Quote(shown)} is not a valid variable. Use ${{NAME}}, or $$ for a literal dollar sign.");

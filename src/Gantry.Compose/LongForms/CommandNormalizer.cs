@@ -12,12 +12,12 @@ internal static class CommandNormalizer
         if (value.Node is not YamlNode.Scalar { Kind: ScalarKind.Text } scalar)
             return value.Node;
         if (ShellWordSplitter.Split(scalar.Text) is { } words)
-            return new YamlNode.Sequence(value.Position, [.. words.Select(w => YamlNode.TextAt(value.Position, w))]);
-        value.Error("bad_command", $"{value.Path} has an unclosed quote.", "Close the quote, or write the command as a list.");
+            return new YamlNode.Sequence(value.Position, [.. words.Select(w => YamlNode.CreateText(value.Position, w))]);
+        value.ReportError("bad_command", $"{value.Path} has an unclosed quote.", "Close the quote, or write the command as a list.");
         return new YamlNode.Sequence(value.Position, []);
     }
 
     public static YamlNode ToHealthTest(YamlValue value) => value.Node is YamlNode.Scalar { Kind: ScalarKind.Text } scalar
-        ? new YamlNode.Sequence(value.Position, [YamlNode.TextAt(value.Position, "CMD-SHELL"), scalar])
+        ? new YamlNode.Sequence(value.Position, [YamlNode.CreateText(value.Position, "CMD-SHELL"), scalar])
         : value.Node;
 }

@@ -11,14 +11,14 @@ internal static class DeviceNormalizer
         if (value.Node is not YamlNode.Sequence list)
             return value.Node;
         var devices = new List<YamlNode>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             if (item.Node is not YamlNode.Scalar { Kind: ScalarKind.Text } scalar)
                 devices.Add(item.Node);
             else if (scalar.Text.Split(':') is { Length: <= 3 } fields)
-                devices.Add(Long(item.Position, fields));
+                devices.Add(ToLongSyntax(item.Position, fields));
             else
-                item.Error("bad_device", $"{item.Path} {item.Shown} is not a valid device: too many colons.", "Use HOST:CONTAINER:rwm.");
+                item.ReportError("bad_device", $"{item.Path} {item.Shown} is not a valid device: too many colons.", "Use HOST:CONTAINER:rwm.");
         }
 
         return list with { Items = devices };
@@ -28,7 +28,7 @@ internal static class DeviceNormalizer
     public static YamlNode ToRequests(YamlValue value)
     {
         if (value.Node is YamlNode.Scalar { Text: "all" })
-            return new YamlNode.Sequence(value.Position, [ListNormalizer.MapOf(value.Position, ("count", YamlNode.TextAt(value.Position, "all")))]);
+            return new YamlNode.Sequence(value.Position, [ListNormalizer.CreateMapping(value.Position, ("count", YamlNode.CreateText(value.Position, "all")))]);
         return ToOptionMaps(value, "options");
     }
 
@@ -39,15 +39,15 @@ internal static class DeviceNormalizer
         {
             Items =
             [
-                .. value.Items().Select(i => i.Node is YamlNode.Mapping map && map.Find(member) is { Value: YamlNode.Sequence } options
-                    ? map.With(member, options.KeyPosition, ListNormalizer.ToMap(i.Member(options)))
+                .. value.ReadItems().Select(i => i.Node is YamlNode.Mapping map && map.Find(member) is { Value: YamlNode.Sequence } options
+                    ? map.With(member, options.KeyPosition, ListNormalizer.ToMap(i.GetMember(options)))
                     : i.Node),
             ],
         };
 
-    private static YamlNode.Mapping Long(SourcePosition at, string[] fields) => ListNormalizer.MapOf(
+    private static YamlNode.Mapping ToLongSyntax(SourcePosition at, string[] fields) => ListNormalizer.CreateMapping(
         at,
-        ("source", YamlNode.TextAt(at, fields[0])),
-        ("target", YamlNode.TextAt(at, fields.Length > 1 && fields[1].Length > 0 ? fields[1] : fields[0])),
-        ("permissions", YamlNode.TextAt(at, fields.Length > 2 ? fields[2] : "rwm")));
+        ("source", YamlNode.CreateText(at, fields[0])),
+        ("target", YamlNode.CreateText(at, fields.Length > 1 && fields[1].Length > 0 ? fields[1] : fields[0])),
+        ("permissions", YamlNode.CreateText(at, fields.Length > 2 ? fields[2] : "rwm")));
 }

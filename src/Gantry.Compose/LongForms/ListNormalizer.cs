@@ -17,9 +17,9 @@ internal static class ListNormalizer
 
         var entries = new List<YamlMappingEntry>();
         var places = new Dictionary<string, int>(StringComparer.Ordinal);
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (EntryOf(item) is not { } entry)
+            if (ParseEntry(item) is not { } entry)
                 continue;
             if (places.TryAdd(entry.Key, entries.Count))
                 entries.Add(entry);
@@ -38,10 +38,10 @@ internal static class ListNormalizer
     {
         if (value.Node is YamlNode.Sequence)
         {
-            foreach (var item in value.Items())
+            foreach (var item in value.ReadItems())
             {
                 if (item.Node is YamlNode.Scalar scalar && scalar.Text.Split('=')[0] is { Length: > 0 } name && char.IsWhiteSpace(name[^1]))
-                    item.Error("bad_variable", $"{item.Path}: the name {ComposeProblemCollector.Quote(name)} ends with a space.", "Use NAME=value, without spaces around '='.");
+                    item.ReportError("bad_variable", $"{item.Path}: the name {ComposeProblemCollector.Quote(name)} ends with a space.", "Use NAME=value, without spaces around '='.");
             }
         }
 
@@ -54,38 +54,38 @@ internal static class ListNormalizer
 
     /// <summary>Converts a text to a mapping with one member.</summary>
     public static YamlNode ToMember(YamlValue value, string key) =>
-        value.Node is YamlNode.Scalar ? MapOf(value.Position, (key, value.Node)) : value.Node;
+        value.Node is YamlNode.Scalar ? CreateMapping(value.Position, (key, value.Node)) : value.Node;
 
     /// <summary>Converts a list of names to a mapping without values.</summary>
-    public static YamlNode ToNames(YamlValue value) => Named(value, YamlNode.NullAt);
+    public static YamlNode ToNames(YamlValue value) => ToMappingByName(value, YamlNode.CreateNull);
 
-    public static YamlNode ToDependencies(YamlValue value) => Named(value, at => MapOf(
+    public static YamlNode ToDependencies(YamlValue value) => ToMappingByName(value, at => CreateMapping(
         at,
-        ("condition", YamlNode.TextAt(at, "service_started")),
-        ("required", YamlNode.FlagAt(at, true))));
+        ("condition", YamlNode.CreateText(at, "service_started")),
+        ("required", YamlNode.CreateBool(at, true))));
 
     public static YamlNode ToPaths(YamlValue value) => ToMembers(value with { Node = ToList(value) }, "path");
 
     /// <summary>Converts each text in a list to a mapping with one member.</summary>
     public static YamlNode ToMembers(YamlValue value, string key) => value.Node is YamlNode.Sequence list
-        ? list with { Items = [.. list.Items.Select(i => i is YamlNode.Scalar { Kind: not ScalarKind.Null } ? MapOf(i.Position, (key, i)) : i)] }
+        ? list with { Items = [.. list.Items.Select(i => i is YamlNode.Scalar { Kind: not ScalarKind.Null } ? CreateMapping(i.Position, (key, i)) : i)] }
         : value.Node;
 
     /// <summary>Converts <c>- FILE</c> to <c>path: [FILE]</c>, and single paths to lists.</summary>
     public static YamlNode ToIncludes(YamlValue value)
     {
-        return value.Node is YamlNode.Sequence list ? list with { Items = [.. value.Items().Select(Include)] } : value.Node;
+        return value.Node is YamlNode.Sequence list ? list with { Items = [.. value.ReadItems().Select(NormalizeInclude)] } : value.Node;
 
-        static YamlNode Include(YamlValue item) => item.Node switch
+        static YamlNode NormalizeInclude(YamlValue item) => item.Node switch
         {
-            YamlNode.Scalar { IsNull: false } path => MapOf(path.Position, ("path", new YamlNode.Sequence(path.Position, [path]))),
-            YamlNode.Mapping map => map with { Entries = [.. map.Entries.Select(e => e.Key is ("path" or "env_file") && !e.Value.IsNull ? e with { Value = ToList(item.Member(e)) } : e)] },
+            YamlNode.Scalar { IsNull: false } path => CreateMapping(path.Position, ("path", new YamlNode.Sequence(path.Position, [path]))),
+            YamlNode.Mapping map => map with { Entries = [.. map.Entries.Select(e => e.Key is ("path" or "env_file") && !e.Value.IsNull ? e with { Value = ToList(item.GetMember(e)) } : e)] },
             var other => other,
         };
     }
 
     public static YamlNode ToSoftAndHard(YamlValue value) =>
-        value.Node is YamlNode.Scalar ? MapOf(value.Position, ("soft", value.Node), ("hard", value.Node)) : value.Node;
+        value.Node is YamlNode.Scalar ? CreateMapping(value.Position, ("soft", value.Node), ("hard", value.Node)) : value.Node;
 
     /// <summary>Converts <c>host: ip</c> and <c>host: [ip, ip]</c> to <c>host=ip</c>.</summary>
     public static YamlNode ToHosts(YamlValue value)
@@ -95,7 +95,7 @@ internal static class ListNormalizer
         var lines =
             from entry in map.Entries
             from ip in entry.Value is YamlNode.Sequence list ? list.Items : [entry.Value]
-            select ip is YamlNode.Scalar scalar ? YamlNode.TextAt(entry.KeyPosition, $"{entry.Key}={scalar.Text}") : ip;
+            select ip is YamlNode.Scalar scalar ? YamlNode.CreateText(entry.KeyPosition, $"{entry.Key}={scalar.Text}") : ip;
         return new YamlNode.Sequence(map.Position, [.. lines]);
     }
 
@@ -105,33 +105,33 @@ internal static class ListNormalizer
         if (value.Node is not YamlNode.Mapping map || map["external"] is not YamlNode.Mapping { Entries: [{ Key: "name" } name] } external)
             return value.Node;
         if (map["name"] is YamlNode.Scalar { IsNull: false } given && given.Text != (name.Value as YamlNode.Scalar)?.Text)
-            value.Error("external_conflict", $"{value.Path} has two names: {ComposeProblemCollector.Quote(given.Text)}, and another one under `external`.", "Use `external: true` and a single `name:`.");
+            value.ReportError("external_conflict", $"{value.Path} has two names: {ComposeProblemCollector.Quote(given.Text)}, and another one under `external`.", "Use `external: true` and a single `name:`.");
         value.Log.Warn(external.Position, "external_name", $"{value.Path}.external.name is deprecated.", "Use `external: true` with `name:` next to it.");
-        return map.With("external", external.Position, YamlNode.FlagAt(external.Position, true)).With("name", name.KeyPosition, name.Value);
+        return map.With("external", external.Position, YamlNode.CreateBool(external.Position, true)).With("name", name.KeyPosition, name.Value);
     }
 
-    public static YamlNode.Mapping MapOf(SourcePosition at, params IEnumerable<(string Key, YamlNode Value)> members) =>
+    public static YamlNode.Mapping CreateMapping(SourcePosition at, params IEnumerable<(string Key, YamlNode Value)> members) =>
         new(at, [.. members.Select(m => new YamlMappingEntry(m.Key, at, m.Value))]);
 
-    private static YamlNode Named(YamlValue value, Func<SourcePosition, YamlNode> member)
+    private static YamlNode ToMappingByName(YamlValue value, Func<SourcePosition, YamlNode> member)
     {
         if (value.Node is not YamlNode.Sequence)
             return value.Node;
         var entries = new List<YamlMappingEntry>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (item.Word() is { } name && entries.TrueForAll(e => e.Key != name))
+            if (item.ReadNonEmptyString() is { } name && entries.TrueForAll(e => e.Key != name))
                 entries.Add(new YamlMappingEntry(name, item.Position, member(item.Position)));
         }
 
         return new YamlNode.Mapping(value.Position, entries);
     }
 
-    private static YamlMappingEntry? EntryOf(YamlValue item)
+    private static YamlMappingEntry? ParseEntry(YamlValue item)
     {
         if (item.Node is not YamlNode.Scalar { Kind: not ScalarKind.Null } scalar)
         {
-            item.Mismatch("text", item.Node is YamlNode.Mapping { Entries: [{ Value: YamlNode.Scalar only } first, ..] }
+            item.ReportTypeMismatch("text", item.Node is YamlNode.Mapping { Entries: [{ Value: YamlNode.Scalar only } first, ..] }
                 ? $"Write list items as {first.Key}={only.Text}, or remove the dashes."
                 : null);
             return null;
@@ -139,10 +139,10 @@ internal static class ListNormalizer
 
         var equals = scalar.Text.IndexOf('=');
         if (equals < 0)
-            return new YamlMappingEntry(scalar.Text, scalar.Position, YamlNode.NullAt(scalar.Position));
+            return new YamlMappingEntry(scalar.Text, scalar.Position, YamlNode.CreateNull(scalar.Position));
         if (equals > 0)
-            return new YamlMappingEntry(scalar.Text[..equals], scalar.Position, YamlNode.TextAt(scalar.Position, scalar.Text[(equals + 1)..]));
-        item.Error("empty_value", $"{item.Path} has no name before '='.");
+            return new YamlMappingEntry(scalar.Text[..equals], scalar.Position, YamlNode.CreateText(scalar.Position, scalar.Text[(equals + 1)..]));
+        item.ReportError("empty_value", $"{item.Path} has no name before '='.");
         return null;
     }
 }

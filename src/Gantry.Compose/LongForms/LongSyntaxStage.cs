@@ -72,13 +72,13 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector log)
     {
         if (value.Node.IsNull || value.Node.Tag is MergeTag.Reset)
             return value.Node;
-        _above ??= ComposeKeyPathPattern.Above(_forms.Keys);
+        _above ??= ComposeKeyPathPattern.GetAncestors(_forms.Keys);
         if (_forms.TryGetValue(pattern, out var form))
-            value = value with { Node = (LeavesVariables ? FormOfWritten(value, form) : form(value)) with { Tag = value.Node.Tag } };
+            value = value with { Node = (LeavesVariables ? NormalizeUninterpolated(value, form) : form(value)) with { Tag = value.Node.Tag } };
         return _above.Contains(pattern) && value.Node is YamlNode.Mapping map ? ApplyToMembers(value, map, pattern) : value.Node;
     }
 
-    private static YamlNode FormOfWritten(YamlValue value, Func<YamlValue, YamlNode> form)
+    private static YamlNode NormalizeUninterpolated(YamlValue value, Func<YamlValue, YamlNode> form)
     {
         if (IsOpen(value.Node))
             return value.Node;
@@ -107,7 +107,7 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector log)
         var entries = new List<YamlMappingEntry>(map.Entries.Count);
         foreach (var entry in map.Entries)
         {
-            var formed = Apply(value.Member(entry), ComposeKeyPathPattern.Child(pattern, entry.Key));
+            var formed = Apply(value.GetMember(entry), ComposeKeyPathPattern.GetChild(pattern, entry.Key));
             entries.Add(ReferenceEquals(formed, entry.Value) ? entry : entry with { Value = formed });
         }
 

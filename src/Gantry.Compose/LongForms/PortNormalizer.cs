@@ -17,7 +17,7 @@ internal sealed class PortNormalizer
         if (value.Node is not YamlNode.Sequence)
             return value.Node;
         var ports = new List<YamlNode>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             if (item.Node is YamlNode.Scalar { Kind: ScalarKind.Text or ScalarKind.Integer } scalar)
                 ports.AddRange(Expand(item, scalar.Text).Take(MostPorts - _count - ports.Count + 1));
@@ -25,7 +25,7 @@ internal sealed class PortNormalizer
                 ports.Add(item.Node);
             if (_count + ports.Count <= MostPorts)
                 continue;
-            item.Error("bad_port", $"The file publishes too many ports: {item.Path} exceeds the limit of {MostPorts}.");
+            item.ReportError("bad_port", $"The file publishes too many ports: {item.Path} exceeds the limit of {MostPorts}.");
             return new YamlNode.Sequence(value.Position, []);
         }
 
@@ -44,40 +44,40 @@ internal sealed class PortNormalizer
         if (parts.Length > 2 && hostIp.Length == 0)
             OpenToAll(item);
         if (PortRange.Parse(parts[^1]) is not { } targets || targets.First == 0)
-            return Bad(item, $"{ComposeProblemCollector.Quote(parts[^1])} is not a port from 1 to 65535.");
+            return ReportInvalidPort(item, $"{ComposeProblemCollector.Quote(parts[^1])} is not a port from 1 to 65535.");
         if (published.Length == 0)
-            return Enumerable.Range(targets.First, targets.Count).Select(t => Port(item, hostIp, "", t, protocol));
+            return Enumerable.Range(targets.First, targets.Count).Select(t => CreatePortMapping(item, hostIp, "", t, protocol));
         if (PortRange.Parse(published) is not { } hosts)
-            return Bad(item, $"{ComposeProblemCollector.Quote(published)} is not a port from 0 to 65535.");
+            return ReportInvalidPort(item, $"{ComposeProblemCollector.Quote(published)} is not a port from 0 to 65535.");
         if (hosts.Count == targets.Count)
-            return Enumerable.Range(0, targets.Count).Select(i => Port(item, hostIp, Text(hosts.First + i), targets.First + i, protocol));
+            return Enumerable.Range(0, targets.Count).Select(i => CreatePortMapping(item, hostIp, FormatPort(hosts.First + i), targets.First + i, protocol));
         return targets.Count == 1
-            ? [Port(item, hostIp, published, targets.First, protocol)]
-            : Bad(item, "The range of host ports and the range of container ports must have the same length.");
+            ? [CreatePortMapping(item, hostIp, published, targets.First, protocol)]
+            : ReportInvalidPort(item, "The range of host ports and the range of container ports must have the same length.");
     }
 
     /// <summary>Warns that a variable left the port's address empty, so that the port is not silently opened on all addresses.</summary>
     public static void OpenToAll(YamlValue item) => item.Log.Warn(
         item.Position, "open_port", $"{item.Path} has an empty host IP, so the port is published on all IP addresses of the node.", "Set a host IP, for example 127.0.0.1, or leave it out completely.");
 
-    private static IEnumerable<YamlNode> Bad(YamlValue item, string reason)
+    private static IEnumerable<YamlNode> ReportInvalidPort(YamlValue item, string reason)
     {
-        item.Error("bad_port", $"{item.Path} {item.Shown} is not a valid port mapping: {reason}", "Use HOST:CONTAINER, for example \"8080:80\".");
+        item.ReportError("bad_port", $"{item.Path} {item.Shown} is not a valid port mapping: {reason}", "Use HOST:CONTAINER, for example \"8080:80\".");
         return [];
     }
 
-    private static YamlNode.Mapping Port(YamlValue item, string hostIp, string published, int target, string protocol)
+    private static YamlNode.Mapping CreatePortMapping(YamlValue item, string hostIp, string published, int target, string protocol)
     {
         var at = item.Position;
-        var members = new List<(string, YamlNode)> { ("target", YamlNode.TextAt(at, Text(target))), ("protocol", YamlNode.TextAt(at, protocol)) };
+        var members = new List<(string, YamlNode)> { ("target", YamlNode.CreateText(at, FormatPort(target))), ("protocol", YamlNode.CreateText(at, protocol)) };
         if (published.Length > 0)
-            members.Add(("published", YamlNode.TextAt(at, published)));
+            members.Add(("published", YamlNode.CreateText(at, published)));
         if (hostIp.Length > 0)
-            members.Add(("host_ip", YamlNode.TextAt(at, hostIp)));
-        return ListNormalizer.MapOf(at, members);
+            members.Add(("host_ip", YamlNode.CreateText(at, hostIp)));
+        return ListNormalizer.CreateMapping(at, members);
     }
 
-    private static string Text(int port) => port.ToString(CultureInfo.InvariantCulture);
+    private static string FormatPort(int port) => port.ToString(CultureInfo.InvariantCulture);
 }
 
 /// <summary><c>8000</c> or <c>8000-8010</c>.</summary>
@@ -90,10 +90,10 @@ internal readonly record struct PortRange(int First, int Last)
     {
         var dash = text.IndexOf('-');
         if (dash < 0)
-            return Port(text) is { } port ? new PortRange(port, port) : null;
-        return Port(text[..dash]) is { } first && Port(text[(dash + 1)..]) is { } last && first <= last ? new PortRange(first, last) : null;
+            return ParsePort(text) is { } port ? new PortRange(port, port) : null;
+        return ParsePort(text[..dash]) is { } first && ParsePort(text[(dash + 1)..]) is { } last && first <= last ? new PortRange(first, last) : null;
     }
 
-    private static int? Port(string text) =>
+    private static int? ParsePort(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port <= ushort.MaxValue ? port : null;
 }

@@ -11,7 +11,7 @@ internal static class VolumeNormalizer
         if (value.Node is not YamlNode.Sequence)
             return value.Node;
         var volumes = new List<YamlNode>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             if (item.Node is not YamlNode.Scalar { Kind: ScalarKind.Text } scalar)
                 volumes.Add(WithLabelMap(item));
@@ -27,43 +27,43 @@ internal static class VolumeNormalizer
 
     private static YamlNode WithLabelMap(YamlValue item) =>
         item.Node is YamlNode.Mapping map && map.Find("volume") is { Value: YamlNode.Mapping section } entry && section.Find("labels") is { Value: YamlNode.Sequence } labels
-            ? map.With("volume", entry.KeyPosition, section.With("labels", labels.KeyPosition, ListNormalizer.ToMap(item.Member(entry).Member(labels))))
+            ? map.With("volume", entry.KeyPosition, section.With("labels", labels.KeyPosition, ListNormalizer.ToMap(item.GetMember(entry).GetMember(labels))))
             : item.Node;
 
     private static YamlNode.Mapping? Expand(YamlValue item, string text)
     {
-        var fields = Fields(text);
+        var fields = SplitFields(text);
         var reason = fields.Count > 3 ? "it has too many colons" : fields.Exists(f => f.Length == 0) ? "one of its fields is empty" : null;
         if (reason is not null)
         {
-            item.Error("bad_volume", $"{item.Path} {item.Shown} is not a valid volume: {reason}.", "Use SOURCE:TARGET, for example data:/var/lib/data.");
+            item.ReportError("bad_volume", $"{item.Path} {item.Shown} is not a valid volume: {reason}.", "Use SOURCE:TARGET, for example data:/var/lib/data.");
             return null;
         }
 
-        return Long(item, fields);
+        return ToLongSyntax(item, fields);
     }
 
-    private static YamlNode.Mapping Long(YamlValue item, List<string> fields)
+    private static YamlNode.Mapping ToLongSyntax(YamlValue item, List<string> fields)
     {
         var at = item.Position;
         var source = fields.Count > 1 ? fields[0] : null;
         var isBind = source is not null && IsHostPath(source);
         var members = new List<(string, YamlNode)>
         {
-            ("type", YamlNode.TextAt(at, isBind ? "bind" : "volume")),
-            ("target", YamlNode.TextAt(at, fields.Count > 1 ? fields[1] : fields[0])),
+            ("type", YamlNode.CreateText(at, isBind ? "bind" : "volume")),
+            ("target", YamlNode.CreateText(at, fields.Count > 1 ? fields[1] : fields[0])),
         };
         if (source is not null)
-            members.Add(("source", YamlNode.TextAt(at, source)));
+            members.Add(("source", YamlNode.CreateText(at, source)));
 
         var bind = new List<(string, YamlNode)>();
         if (isBind)
-            bind.Add(("create_host_path", YamlNode.FlagAt(at, true)));
+            bind.Add(("create_host_path", YamlNode.CreateBool(at, true)));
         foreach (var option in fields.Count > 2 ? fields[2].Split(',') : [])
             AddOption(item, option, members, bind);
         if (bind.Count > 0)
-            members.Add(("bind", ListNormalizer.MapOf(at, bind)));
-        return ListNormalizer.MapOf(at, members);
+            members.Add(("bind", ListNormalizer.CreateMapping(at, bind)));
+        return ListNormalizer.CreateMapping(at, members);
     }
 
     private static void AddOption(YamlValue item, string option, List<(string Key, YamlNode)> members, List<(string, YamlNode)> bind)
@@ -73,16 +73,16 @@ internal static class VolumeNormalizer
         {
             case "ro" or "rw":
                 members.RemoveAll(m => m.Key == "read_only");
-                members.Add(("read_only", YamlNode.FlagAt(at, option is "ro")));
+                members.Add(("read_only", YamlNode.CreateBool(at, option is "ro")));
                 break;
             case "nocopy":
-                members.Add(("volume", ListNormalizer.MapOf(at, ("nocopy", YamlNode.FlagAt(at, true)))));
+                members.Add(("volume", ListNormalizer.CreateMapping(at, ("nocopy", YamlNode.CreateBool(at, true)))));
                 break;
             case "z" or "Z":
-                bind.Add(("selinux", YamlNode.TextAt(at, option)));
+                bind.Add(("selinux", YamlNode.CreateText(at, option)));
                 break;
             case "private" or "rprivate" or "shared" or "rshared" or "slave" or "rslave":
-                bind.Add(("propagation", YamlNode.TextAt(at, option)));
+                bind.Add(("propagation", YamlNode.CreateText(at, option)));
                 break;
             case "cached" or "delegated" or "consistent":
                 // These options tune file sharing with a virtual machine on macOS and have no effect on Linux.
@@ -93,13 +93,13 @@ internal static class VolumeNormalizer
         }
     }
 
-    private static List<string> Fields(string text)
+    private static List<string> SplitFields(string text)
     {
         var fields = new List<string>();
         var (start, open) = (0, 0);
         for (var i = 0; i < text.Length; i++)
         {
-            open += Depth(text, i, open);
+            open += UpdateBraceDepth(text, i, open);
             if (text[i] is not ':' || open > 0 || IsDrive(text, start, i))
                 continue;
             fields.Add(text[start..i]);
@@ -111,7 +111,7 @@ internal static class VolumeNormalizer
     }
 
     // A colon between ${ and } belongs to a variable that is not replaced yet. source: compose-go format/volume.go
-    private static int Depth(string text, int index, int open) => text[index] switch
+    private static int UpdateBraceDepth(string text, int index, int open) => text[index] switch
     {
         '$' when index + 1 < text.Length && text[index + 1] is '{' => 1,
         '}' when open > 0 => -1,

@@ -7,26 +7,26 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Parses <c>x-gantry.affinity</c> and <c>x-gantry.anti_affinity</c>: a service's name alone, or with a weight.</summary>
 internal static class AffinityMapper
 {
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> Near = EntryTable("services.*.x-gantry.affinity[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> Near = CreateEntryTable("services.*.x-gantry.affinity[]");
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> Apart = EntryTable("services.*.x-gantry.anti_affinity[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> Apart = CreateEntryTable("services.*.x-gantry.anti_affinity[]");
 
     public static void Read(ServiceDeclaration service, YamlValue value, bool isApart)
     {
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            var affinity = item.Node is YamlNode.Scalar ? new ServiceAffinity(item.Word() ?? "") : ReadEntry(item, isApart ? Apart : Near);
+            var affinity = item.Node is YamlNode.Scalar ? new ServiceAffinity(item.ReadNonEmptyString() ?? "") : ReadEntry(item, isApart ? Apart : Near);
             if (affinity.Service.Length > 0)
                 service.Affinities.Add(new AffinityDeclaration(affinity, isApart, item.Path, item.Position));
         }
     }
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> EntryTable(string place) => new(
+    private static ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> CreateEntryTable(string place) => new(
         place,
         new Dictionary<string, Action<ImmutableRecordBuilder<ServiceAffinity>, YamlValue>>
         {
-            ["service"] = static (d, v) => d.Value = d.Value with { Service = v.Word() ?? "" },
-            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = NodePreferenceMapper.Weight(v, least: 1) },
+            ["service"] = static (d, v) => d.Value = d.Value with { Service = v.ReadNonEmptyString() ?? "" },
+            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = NodePreferenceMapper.ReadWeight(v, least: 1) },
         });
 
     private static ServiceAffinity ReadEntry(YamlValue item, ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> table)
@@ -34,7 +34,7 @@ internal static class AffinityMapper
         var draft = new ImmutableRecordBuilder<ServiceAffinity>(new ServiceAffinity(""));
         table.Read(item, draft);
         if (item.Node is YamlNode.Mapping map && map["service"] is null or { IsNull: true })
-            item.Error("bad_affinity", $"{item.Path} has no service.", "Add `service:` with the name of another service in this file.");
+            item.ReportError("bad_affinity", $"{item.Path} has no service.", "Add `service:` with the name of another service in this file.");
         return draft.Value;
     }
 }

@@ -15,13 +15,13 @@ internal sealed class AffinityResolver(
     private readonly ComposeProblemCollector _log = draft.Scope.Log;
 
     /// <summary>Builds the placement with the affinities to active services. Affinities to inactive ones have no effect.</summary>
-    public Placement Placement()
+    public Placement BuildPlacement()
     {
         if (draft.Affinities.Count == 0 && draft.Preferences is null)
             return draft.Placement;
         CheckMode();
         foreach (var twice in draft.Affinities.GroupBy(a => a.Affinity.Service).SelectMany(g => g.Skip(1)))
-            _log.Error(twice.At, "duplicate_affinity", $"{twice.Path} contains {ComposeProblemCollector.Quote(twice.Affinity.Service)} more than once.", "Keep one of them.");
+            _log.AddError(twice.At, "duplicate_affinity", $"{twice.Path} contains {ComposeProblemCollector.Quote(twice.Affinity.Service)} more than once.", "Keep one of them.");
         var known = draft.Affinities.Where(IsKnown).ToList();
         return draft.Placement with
         {
@@ -36,9 +36,9 @@ internal sealed class AffinityResolver(
         var done = new HashSet<string>(StringComparer.Ordinal);
         foreach (var service in byName.Values.Where(s => s.Affinities.Count > 0).OrderBy(s => s.Name, StringComparer.Ordinal))
         {
-            if (DependsOnResolver.FindCycle(service, byName, done, Followed) is not { } cycle)
+            if (DependsOnResolver.FindCycle(service, byName, done, GetRequiredPeers) is not { } cycle)
                 continue;
-            log.Error(
+            log.AddError(
                 byName[cycle[0]].Affinities.First(a => a.Affinity.Service == cycle[1]).At,
                 "affinity_cycle",
                 $"Circular affinity: none of these services can be scheduled, because each one needs a node that already runs the next one: {string.Join(" -> ", cycle)}.",
@@ -47,7 +47,7 @@ internal sealed class AffinityResolver(
         }
     }
 
-    private static IEnumerable<string> Followed(ServiceDeclaration service) =>
+    private static IEnumerable<string> GetRequiredPeers(ServiceDeclaration service) =>
         service.Affinities.Where(a => a is { IsApart: false, MustHold: true } && a.Affinity.Service != service.Name).Select(a => a.Affinity.Service);
 
     private void CheckMode()
@@ -58,7 +58,7 @@ internal sealed class AffinityResolver(
         if (draft.Preferences is { } preferences)
             written = written.Prepend((preferences.Path, preferences.Position));
         foreach (var (path, at) in written)
-            _log.Error(at, "conflict", $"{path} is not supported for global services: {draft.Value.Path} runs on every node that matches its constraints.", "Remove it, or use deploy.placement.constraints instead.");
+            _log.AddError(at, "conflict", $"{path} is not supported for global services: {draft.Value.Path} runs on every node that matches its constraints.", "Remove it, or use deploy.placement.constraints instead.");
     }
 
     private bool IsKnown(AffinityDeclaration affinity)
@@ -66,24 +66,24 @@ internal sealed class AffinityResolver(
         var name = affinity.Affinity.Service;
         if (!all.TryGetValue(name, out var other))
         {
-            Undefined(affinity);
+            ReportUndefined(affinity);
             return false;
         }
 
         if (name == draft.Name)
-            _log.Error(affinity.At, "bad_affinity", $"{affinity.Path} refers to its own service.", "To run one task per node, use deploy.placement.max_replicas_per_node: 1; to fill one node after another, use x-gantry.strategy: binpack.");
+            _log.AddError(affinity.At, "bad_affinity", $"{affinity.Path} refers to its own service.", "To run one task per node, use deploy.placement.max_replicas_per_node: 1; to fill one node after another, use x-gantry.strategy: binpack.");
         else if (affinity is { IsApart: true, MustHold: true } && other.Mode.IsGlobal)
-            _log.Error(affinity.At, "conflict", $"{affinity.Path}: {ComposeProblemCollector.Quote(name)} is a global service and runs on every node, so this anti-affinity can never be met.", "Remove the anti-affinity, or give it a weight to make it optional.");
+            _log.AddError(affinity.At, "conflict", $"{affinity.Path}: {ComposeProblemCollector.Quote(name)} is a global service and runs on every node, so this anti-affinity can never be met.", "Remove the anti-affinity, or give it a weight to make it optional.");
         else if (affinity is { IsApart: false, MustHold: true } && !active.ContainsKey(name))
-            _log.Error(affinity.At, "inactive_dependency", $"{affinity.Path} refers to {ComposeProblemCollector.Quote(name)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.", "Enable the profile, or give the affinity a weight.");
+            _log.AddError(affinity.At, "inactive_dependency", $"{affinity.Path} refers to {ComposeProblemCollector.Quote(name)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.", "Enable the profile, or give the affinity a weight.");
         return active.ContainsKey(name);
     }
 
-    private void Undefined(AffinityDeclaration affinity)
+    private void ReportUndefined(AffinityDeclaration affinity)
     {
         var names = all.Keys.Order(StringComparer.Ordinal).ToList();
-        var near = SpellingAdvisor.Nearest(affinity.Affinity.Service, names);
-        _log.Error(
+        var near = SpellingAdvisor.FindNearest(affinity.Affinity.Service, names);
+        _log.AddError(
             affinity.At,
             "undefined_dependency",
             $"{affinity.Path} refers to {ComposeProblemCollector.Quote(affinity.Affinity.Service)}, which is not a service of this stack.",

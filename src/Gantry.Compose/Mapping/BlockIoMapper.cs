@@ -13,17 +13,17 @@ internal static class BlockIoMapper
         "services.*.blkio_config.weight_device[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<BlockIoWeight>, YamlValue>>
         {
-            ["path"] = static (d, v) => d.Value = d.Value with { Path = v.Word() ?? "" },
+            ["path"] = static (d, v) => d.Value = d.Value with { Path = v.ReadNonEmptyString() ?? "" },
             ["weight"] = static (d, v) => d.Value = d.Value with { Weight = ReadWeight(v) },
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> ReadBytes = RateTable("device_read_bps", static v => v.Bytes());
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> ReadBytes = CreateRateTable("device_read_bps", static v => v.ReadByteSize());
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> ReadOperations = RateTable("device_read_iops", static v => v.Long());
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> ReadOperations = CreateRateTable("device_read_iops", static v => v.ReadLong());
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> WriteBytes = RateTable("device_write_bps", static v => v.Bytes());
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> WriteBytes = CreateRateTable("device_write_bps", static v => v.ReadByteSize());
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> WriteOperations = RateTable("device_write_iops", static v => v.Long());
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> WriteOperations = CreateRateTable("device_write_iops", static v => v.ReadLong());
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoTuning>> Table = new(
         "services.*.blkio_config",
@@ -47,23 +47,23 @@ internal static class BlockIoMapper
         return io.Weight + lists == 0 ? null : io;
     }
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> RateTable(string key, Func<YamlValue, long?> rate) => new(
+    private static ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> CreateRateTable(string key, Func<YamlValue, long?> rate) => new(
         $"services.*.blkio_config.{key}[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<BlockIoRateLimit>, YamlValue>>
         {
-            ["path"] = static (d, v) => d.Value = d.Value with { Path = v.Word() ?? "" },
+            ["path"] = static (d, v) => d.Value = d.Value with { Path = v.ReadNonEmptyString() ?? "" },
             ["rate"] = (d, v) => d.Value = d.Value with { PerSecond = rate(v) ?? 0 },
         });
 
     private static List<T> ReadEach<T>(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<T>> table, T empty, Func<T, string> pathOf)
     {
         var all = new List<T>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             var draft = new ImmutableRecordBuilder<T>(empty);
             table.Read(item, draft);
             if (pathOf(draft.Value).Length == 0)
-                item.Error("bad_device", $"{item.Path} has no path.", "Add `path:` with the path of the device on the node.");
+                item.ReportError("bad_device", $"{item.Path} has no path.", "Add `path:` with the path of the device on the node.");
             all.Add(draft.Value);
         }
 
@@ -75,10 +75,10 @@ internal static class BlockIoMapper
 
     private static int ReadWeight(YamlValue value)
     {
-        var weight = value.Int() ?? 0;
+        var weight = value.ReadInt() ?? 0;
         if (weight is 0 or (>= LeastWeight and <= MostWeight))
             return weight;
-        value.Error("bad_number", $"{value.Path} must be from {LeastWeight} to {MostWeight}, but it is {value.Shown}.");
+        value.ReportError("bad_number", $"{value.Path} must be from {LeastWeight} to {MostWeight}, but it is {value.Shown}.");
         return 0;
     }
 }

@@ -14,9 +14,9 @@ internal static class BuildDependencyCheck
         {
             foreach (var (name, context) in service.Build?.AdditionalContexts ?? new Dictionary<string, string>())
             {
-                if (BuildSpec.ServiceOf(context) is not { } other || active.GetValueOrDefault(other)?.Build is not null)
+                if (BuildSpec.GetContextService(context) is not { } other || active.GetValueOrDefault(other)?.Build is not null)
                     continue;
-                log.Error(
+                log.AddError(
                     service.Value.Position,
                     "undefined_build",
                     $"{service.Value.Path}.build.additional_contexts.{name} refers to the image of {ComposeProblemCollector.Quote(other)}, {(active.ContainsKey(other) ? "which has no `build`" : "which is not an active service of this stack")}.",
@@ -26,15 +26,15 @@ internal static class BuildDependencyCheck
             }
         }
 
-        if (CycleIn(active) is [var first, ..] cycle)
-            log.Error(active[first].Value.Position, "build_cycle", $"Circular dependency between the images of services: {string.Join(" -> ", cycle)}.", "Remove one of these services from additional_contexts.");
+        if (FindCycle(active) is [var first, ..] cycle)
+            log.AddError(active[first].Value.Position, "build_cycle", $"Circular dependency between the images of services: {string.Join(" -> ", cycle)}.", "Remove one of these services from additional_contexts.");
     }
 
-    private static List<string>? CycleIn(IReadOnlyDictionary<string, ServiceDeclaration> active)
+    private static List<string>? FindCycle(IReadOnlyDictionary<string, ServiceDeclaration> active)
     {
         var built = new HashSet<string>(StringComparer.Ordinal);
         var left = active.Values.Where(s => s.Build is not null).OrderBy(s => s.Name, StringComparer.Ordinal).ToList();
-        while (left.RemoveAll(s => NeededBy(s).All(n => built.Contains(n)) && built.Add(s.Name)) > 0)
+        while (left.RemoveAll(s => GetDependencies(s).All(n => built.Contains(n)) && built.Add(s.Name)) > 0)
         {
         }
 
@@ -42,7 +42,7 @@ internal static class BuildDependencyCheck
             return null;
 
         // Each of these waits for another one of them, so following them leads to a cycle.
-        var waiting = left.ToDictionary(s => s.Name, s => NeededBy(s).First(n => !built.Contains(n)));
+        var waiting = left.ToDictionary(s => s.Name, s => GetDependencies(s).First(n => !built.Contains(n)));
         var path = new List<string>();
         for (var name = left[0].Name; ; name = waiting[name])
         {
@@ -51,7 +51,7 @@ internal static class BuildDependencyCheck
                 return [.. path.SkipWhile(n => n != name)];
         }
 
-        IEnumerable<string> NeededBy(ServiceDeclaration service) =>
-            service.Build!.AdditionalContexts.Values.Select(BuildSpec.ServiceOf).OfType<string>().Where(n => active.GetValueOrDefault(n)?.Build is not null);
+        IEnumerable<string> GetDependencies(ServiceDeclaration service) =>
+            service.Build!.AdditionalContexts.Values.Select(BuildSpec.GetContextService).OfType<string>().Where(n => active.GetValueOrDefault(n)?.Build is not null);
     }
 }

@@ -11,8 +11,8 @@ internal static class BuildSectionMapper
         "services.*.build.secrets[]",
         new Dictionary<string, Action<SecretReferenceDeclaration, YamlValue>>
         {
-            ["source"] = static (d, v) => d.Source = v.Word(),
-            ["target"] = static (d, v) => d.Target = v.Word(),
+            ["source"] = static (d, v) => d.Source = v.ReadNonEmptyString(),
+            ["target"] = static (d, v) => d.Target = v.ReadNonEmptyString(),
         },
         "gid", "mode", "uid");
 
@@ -20,29 +20,29 @@ internal static class BuildSectionMapper
         "services.*.build",
         new Dictionary<string, Action<ServiceDeclaration, YamlValue>>
         {
-            ["additional_contexts"] = static (s, v) => s.Build = s.Build! with { AdditionalContexts = v.Texts() },
-            ["args"] = static (s, v) => s.Build = s.Build! with { Args = Args(v, s.Scope) },
-            ["cache_from"] = static (s, v) => s.Build = s.Build! with { CacheFrom = v.Words() },
-            ["cache_to"] = static (s, v) => s.Build = s.Build! with { CacheTo = v.Words() },
-            ["context"] = static (s, v) => s.Build = s.Build! with { Context = v.Word() ?? "." },
-            ["dockerfile"] = static (s, v) => s.Build = s.Build! with { Dockerfile = v.WordIfAny() },
-            ["dockerfile_inline"] = static (s, v) => s.Build = s.Build! with { DockerfileInline = v.WordIfAny() },
-            ["entitlements"] = static (s, v) => s.Build = s.Build! with { Entitlements = v.Words() },
-            ["extra_hosts"] = static (s, v) => s.Build = s.Build! with { ExtraHosts = ContainerSettingParser.ExtraHosts(v) },
+            ["additional_contexts"] = static (s, v) => s.Build = s.Build! with { AdditionalContexts = v.ReadStringMap() },
+            ["args"] = static (s, v) => s.Build = s.Build! with { Args = ReadArgs(v, s.Scope) },
+            ["cache_from"] = static (s, v) => s.Build = s.Build! with { CacheFrom = v.ReadStringList() },
+            ["cache_to"] = static (s, v) => s.Build = s.Build! with { CacheTo = v.ReadStringList() },
+            ["context"] = static (s, v) => s.Build = s.Build! with { Context = v.ReadNonEmptyString() ?? "." },
+            ["dockerfile"] = static (s, v) => s.Build = s.Build! with { Dockerfile = v.ReadOptionalString() },
+            ["dockerfile_inline"] = static (s, v) => s.Build = s.Build! with { DockerfileInline = v.ReadOptionalString() },
+            ["entitlements"] = static (s, v) => s.Build = s.Build! with { Entitlements = v.ReadStringList() },
+            ["extra_hosts"] = static (s, v) => s.Build = s.Build! with { ExtraHosts = ContainerSettingParser.ParseExtraHosts(v) },
             ["labels"] = static (s, v) => s.Build = s.Build! with { Labels = LabelMapper.Read(v) },
-            ["network"] = static (s, v) => s.Build = s.Build! with { Network = v.WordIfAny() },
-            ["no_cache"] = static (s, v) => s.Build = s.Build! with { NoCache = v.Bool() ?? false },
-            ["no_cache_filter"] = static (s, v) => s.Build = s.Build! with { NoCacheFilter = v.Words() },
-            ["platforms"] = static (s, v) => s.Build = s.Build! with { Platforms = [.. v.Items().Select(ContainerSettingParser.Platform).OfType<string>()] },
-            ["privileged"] = static (s, v) => s.Build = s.Build! with { Privileged = v.Bool() ?? false },
-            ["provenance"] = static (s, v) => s.Build = s.Build! with { Provenance = v.Anything() },
-            ["pull"] = static (s, v) => s.Build = s.Build! with { Pull = v.Bool() ?? false },
-            ["sbom"] = static (s, v) => s.Build = s.Build! with { Sbom = v.Anything() },
-            ["secrets"] = static (s, v) => s.Build = s.Build! with { Secrets = Secrets(v, s.Scope) },
-            ["shm_size"] = static (s, v) => s.Build = s.Build! with { ShmSizeBytes = v.Bytes() ?? 0 },
-            ["ssh"] = static (s, v) => s.Build = s.Build! with { Ssh = Ssh(v) },
-            ["tags"] = static (s, v) => s.Build = s.Build! with { Tags = [.. v.Items().Select(ContainerSettingParser.Image).OfType<string>()] },
-            ["target"] = static (s, v) => s.Build = s.Build! with { Target = v.WordIfAny() },
+            ["network"] = static (s, v) => s.Build = s.Build! with { Network = v.ReadOptionalString() },
+            ["no_cache"] = static (s, v) => s.Build = s.Build! with { NoCache = v.ReadBool() ?? false },
+            ["no_cache_filter"] = static (s, v) => s.Build = s.Build! with { NoCacheFilter = v.ReadStringList() },
+            ["platforms"] = static (s, v) => s.Build = s.Build! with { Platforms = [.. v.ReadItems().Select(ContainerSettingParser.ParsePlatform).OfType<string>()] },
+            ["privileged"] = static (s, v) => s.Build = s.Build! with { Privileged = v.ReadBool() ?? false },
+            ["provenance"] = static (s, v) => s.Build = s.Build! with { Provenance = v.ReadScalar() },
+            ["pull"] = static (s, v) => s.Build = s.Build! with { Pull = v.ReadBool() ?? false },
+            ["sbom"] = static (s, v) => s.Build = s.Build! with { Sbom = v.ReadScalar() },
+            ["secrets"] = static (s, v) => s.Build = s.Build! with { Secrets = ReadSecrets(v, s.Scope) },
+            ["shm_size"] = static (s, v) => s.Build = s.Build! with { ShmSizeBytes = v.ReadByteSize() ?? 0 },
+            ["ssh"] = static (s, v) => s.Build = s.Build! with { Ssh = ReadSsh(v) },
+            ["tags"] = static (s, v) => s.Build = s.Build! with { Tags = [.. v.ReadItems().Select(ContainerSettingParser.ParseImage).OfType<string>()] },
+            ["target"] = static (s, v) => s.Build = s.Build! with { Target = v.ReadOptionalString() },
             ["ulimits"] = static (s, v) => s.Build = s.Build! with { Ulimits = UlimitMapper.Read(v) },
         },
         "isolation");
@@ -52,32 +52,32 @@ internal static class BuildSectionMapper
         service.Build = new BuildSpec(".");
         Table.Read(value, service);
         if (service.Build is { Dockerfile: not null, DockerfileInline: not null })
-            value.Error("conflict", $"{value.Path} has both dockerfile and dockerfile_inline.", "Keep one of them.");
+            value.ReportError("conflict", $"{value.Path} has both dockerfile and dockerfile_inline.", "Keep one of them.");
     }
 
-    private static SortedDictionary<string, string?> Args(YamlValue value, DeclaredStackResources scope)
+    private static SortedDictionary<string, string?> ReadArgs(YamlValue value, DeclaredStackResources scope)
     {
         var args = new SortedDictionary<string, string?>(StringComparer.Ordinal);
-        foreach (var (entry, member) in value.Members())
-            args[entry.Key] = entry.Value.IsNull ? scope.Bundle.Variables.GetValueOrDefault(entry.Key) : member.Anything();
+        foreach (var (entry, member) in value.ReadMembers())
+            args[entry.Key] = entry.Value.IsNull ? scope.Bundle.Variables.GetValueOrDefault(entry.Key) : member.ReadScalar();
         return args;
     }
 
-    private static List<BuildSecret> Secrets(YamlValue value, DeclaredStackResources scope)
+    private static List<BuildSecret> ReadSecrets(YamlValue value, DeclaredStackResources scope)
     {
         var secrets = new List<BuildSecret>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             var draft = new SecretReferenceDeclaration();
             Secret.Read(item, draft);
             if (draft.Source is not { } source)
                 continue;
             if (!scope.DeclaredSecrets.TryGetValue(source, out var declared))
-                SecretMountMapper.Undefined(item, "secret", source, scope.DeclaredSecrets.Keys);
+                SecretMountMapper.ReportUndefined(item, "secret", source, scope.DeclaredSecrets.Keys);
             else if (declared.External)
-                item.Error("unsupported_value", $"{item.Path} refers to the external secret {ComposeProblemCollector.Quote(source)}. Images are built on the client, which cannot read the secrets of the cluster.", "Declare the secret with `file:` or `environment:` instead.");
+                item.ReportError("unsupported_value", $"{item.Path} refers to the external secret {ComposeProblemCollector.Quote(source)}. Images are built on the client, which cannot read the secrets of the cluster.", "Declare the secret with `file:` or `environment:` instead.");
             else if (declared.Driver is not null)
-                item.Error("unsupported_value", $"{item.Path} refers to the secret {ComposeProblemCollector.Quote(source)}, which has a driver. Images are built on the client, which cannot ask the plug-ins of the nodes.", "Declare the secret with `file:` or `environment:`.");
+                item.ReportError("unsupported_value", $"{item.Path} refers to the secret {ComposeProblemCollector.Quote(source)}, which has a driver. Images are built on the client, which cannot ask the plug-ins of the nodes.", "Declare the secret with `file:` or `environment:`.");
             else
                 secrets.Add(new BuildSecret(declared.Name, draft.Target ?? source));
         }
@@ -86,7 +86,7 @@ internal static class BuildSectionMapper
     }
 
     // `default`, `id=path`, or a mapping of both.
-    private static List<string> Ssh(YamlValue value) => value.Node is YamlNode.Mapping
-        ? [.. value.Members().Select(m => m.Entry.Value.IsNull ? m.Entry.Key : $"{m.Entry.Key}={m.Value.Anything()}")]
-        : [.. value.Words()];
+    private static List<string> ReadSsh(YamlValue value) => value.Node is YamlNode.Mapping
+        ? [.. value.ReadMembers().Select(m => m.Entry.Value.IsNull ? m.Entry.Key : $"{m.Entry.Key}={m.Value.ReadScalar()}")]
+        : [.. value.ReadStringList()];
 }

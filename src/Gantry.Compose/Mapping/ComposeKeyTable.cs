@@ -20,28 +20,28 @@ internal sealed class ComposeKeyTable<T>(string place, IReadOnlyDictionary<strin
     public IEnumerable<string> Refused => later.Order(StringComparer.Ordinal);
 
     /// <summary>Also true for unsupported keys of the specification.</summary>
-    public bool Knows(string key) => keys.ContainsKey(key) || later.Contains(key);
+    public bool IsKnown(string key) => keys.ContainsKey(key) || later.Contains(key);
 
     /// <summary>Reads the mapping's keys. Members with the value null are ignored.</summary>
     public void Read(YamlValue map, T target)
     {
-        foreach (var (entry, value) in map.Members())
+        foreach (var (entry, value) in map.ReadMembers())
         {
             if (keys.TryGetValue(entry.Key, out var read))
             {
                 if (!entry.Value.IsNull)
                     read(target, value);
             }
-            else if (!UnsupportedKeys.SaysNothing(place, entry) && !map.Log.IsFull && (!entry.Key.StartsWith("x-", StringComparison.Ordinal) || entry.Key == OwnExtension))
+            else if (!UnsupportedKeys.IsDefaultValue(place, entry) && !map.Log.IsFull && (!entry.Key.StartsWith("x-", StringComparison.Ordinal) || entry.Key == OwnExtension))
             {
-                map.Log.Error(entry.KeyPosition, CodeFor(entry.Key), MessageFor(entry.Key, map.Path), HintFor(entry));
+                map.Log.AddError(entry.KeyPosition, GetProblemCode(entry.Key), FormatMessage(entry.Key, map.Path), FindHint(entry));
             }
         }
     }
 
-    private string CodeFor(string key) => later.Contains(key) ? "unsupported_key" : "unknown_key";
+    private string GetProblemCode(string key) => later.Contains(key) ? "unsupported_key" : "unknown_key";
 
-    private string MessageFor(string key, string path)
+    private string FormatMessage(string key, string path)
     {
         var where = path.Length == 0 ? "at the top level" : $"in {path}";
         return later.Contains(key)
@@ -49,10 +49,10 @@ internal sealed class ComposeKeyTable<T>(string place, IReadOnlyDictionary<strin
             : $"Unknown key {ComposeProblemCollector.Quote(key)} {where}.";
     }
 
-    private string? HintFor(YamlMappingEntry entry)
+    private string? FindHint(YamlMappingEntry entry)
     {
         if (later.Contains(entry.Key))
-            return UnsupportedKeys.HintFor(place, entry.Key);
-        return MisplacedKeyAdvisor.For(entry.Key, entry.Value, place, keys.Keys);
+            return UnsupportedKeys.FindHint(place, entry.Key);
+        return MisplacedKeyAdvisor.Suggest(entry.Key, entry.Value, place, keys.Keys);
     }
 }

@@ -12,13 +12,13 @@ internal static class ConfigSpecMapper
         "configs.*",
         new Dictionary<string, Action<ImmutableRecordBuilder<ConfigSpec>, YamlValue>>
         {
-            ["content"] = static (d, v) => d.Value = d.Value with { Content = v.Anything() },
-            ["environment"] = static (d, v) => d.Value = d.Value with { Environment = v.Word() },
-            ["external"] = static (d, v) => d.Value = d.Value with { External = v.Bool() ?? false },
-            ["file"] = static (d, v) => d.Value = d.Value with { File = v.Word() },
+            ["content"] = static (d, v) => d.Value = d.Value with { Content = v.ReadScalar() },
+            ["environment"] = static (d, v) => d.Value = d.Value with { Environment = v.ReadNonEmptyString() },
+            ["external"] = static (d, v) => d.Value = d.Value with { External = v.ReadBool() ?? false },
+            ["file"] = static (d, v) => d.Value = d.Value with { File = v.ReadNonEmptyString() },
             ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
             ["name"] = static (d, v) => d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
-            ["template_driver"] = static (d, v) => d.Value = d.Value with { TemplateDriver = v.WordIfAny() },
+            ["template_driver"] = static (d, v) => d.Value = d.Value with { TemplateDriver = v.ReadOptionalString() },
         });
 
     public static ConfigSpec Read(YamlValue value)

@@ -38,40 +38,40 @@ internal static partial class ContainerSettingParser
         ["on-failure"] = new RestartPolicy(RestartCondition.OnFailure),
     };
 
-    public static List<string> Words(YamlValue value) => [.. value.Items().Select(i => i.Text()).OfType<string>()];
+    public static List<string> ParseStrings(YamlValue value) => [.. value.ReadItems().Select(i => i.ReadString()).OfType<string>()];
 
-    public static string? Image(YamlValue value)
+    public static string? ParseImage(YamlValue value)
     {
-        if (value.Word() is not { } image)
+        if (value.ReadNonEmptyString() is not { } image)
             return null;
         if (image.StartsWith('-') || image.Any(c => char.IsWhiteSpace(c) || char.IsControl(c)))
         {
-            value.Error("bad_image", $"{value.Path} {value.Shown} is not a valid image name.", "Use NAME, NAME:TAG or HOST/NAME:TAG.");
+            value.ReportError("bad_image", $"{value.Path} {value.Shown} is not a valid image name.", "Use NAME, NAME:TAG or HOST/NAME:TAG.");
             return null;
         }
 
-        if (image.Length > LongestImage || !ImageName().IsMatch(image))
+        if (image.Length > LongestImage || !ImageNameRegex().IsMatch(image))
             value.Log.Warn(value.Position, "bad_image", $"{value.Path} {value.Shown} does not look like a valid image name; pulling it will fail.", "Image names must be lowercase, with a colon before the tag, for example nginx:1.27.");
         return image;
     }
 
-    public static string? Hostname(YamlValue value)
+    public static string? ParseHostname(YamlValue value)
     {
-        if (value.WordIfAny() is not { } hostname)
+        if (value.ReadOptionalString() is not { } hostname)
             return null;
         SwarmTemplateValidator.Check(hostname, value);
         if (hostname.Length > ContainerSpec.LongestHostname && !hostname.Contains("{{", StringComparison.Ordinal))
-            value.Error("bad_hostname", $"{value.Path} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.LongestHostname}.", "Use a shorter name.");
+            value.ReportError("bad_hostname", $"{value.Path} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.LongestHostname}.", "Use a shorter name.");
         return hostname;
     }
 
-    public static string? Platform(YamlValue value)
+    public static string? ParsePlatform(YamlValue value)
     {
-        if (value.WordIfAny() is not { } platform)
+        if (value.ReadOptionalString() is not { } platform)
             return null;
         if (ResourceNameValidator.IsPlatform(platform))
             return platform;
-        value.Error("bad_platform", $"{value.Path} {value.Shown} is not a valid platform.", "Use OS/ARCHITECTURE, for example linux/arm64.");
+        value.ReportError("bad_platform", $"{value.Path} {value.Shown} is not a valid platform.", "Use OS/ARCHITECTURE, for example linux/arm64.");
         return null;
     }
 
@@ -79,13 +79,13 @@ internal static partial class ContainerSettingParser
     {
         if (value.IsEmptyText)
             return container;
-        if (value.Node is YamlNode.Scalar { Text: var text } && PullInterval(text, value) is { } interval)
+        if (value.Node is YamlNode.Scalar { Text: var text } && ParsePullInterval(text, value) is { } interval)
             return interval > TimeSpan.Zero ? container with { PullAfter = interval } : container;
         return value.TryChoice(PullPolicies, out var policy) ? container with { PullPolicy = policy } : container;
     }
 
     // Null for other policies; zero, with a problem, if the duration is invalid.
-    private static TimeSpan? PullInterval(string text, YamlValue value)
+    private static TimeSpan? ParsePullInterval(string text, YamlValue value)
     {
         if (PullIntervals.TryGetValue(text, out var known))
             return known;
@@ -93,11 +93,11 @@ internal static partial class ContainerSettingParser
             return null;
         if (DurationParser.Parse(text[EveryPrefix.Length..]) is { } interval && interval > TimeSpan.Zero)
             return interval;
-        value.Error("bad_duration", $"{value.Path} {value.Shown} has no valid duration after every_.", "For example every_12h or every_3d.");
+        value.ReportError("bad_duration", $"{value.Path} {value.Shown} has no valid duration after every_.", "For example every_12h or every_3d.");
         return TimeSpan.Zero;
     }
 
-    public static RestartPolicy? Restart(YamlValue value)
+    public static RestartPolicy? ParseRestart(YamlValue value)
     {
         const string onFailure = "on-failure:";
         if (value.Node is YamlNode.Scalar { Kind: ScalarKind.Text } scalar && scalar.Text.StartsWith(onFailure, StringComparison.Ordinal) &&
@@ -108,7 +108,7 @@ internal static partial class ContainerSettingParser
 
         if (value.Node is YamlNode.Scalar { Kind: ScalarKind.Bool, Text: "false" or "False" or "FALSE" })
         {
-            value.Mismatch("text", "Write \"no\" in quotes.");
+            value.ReportTypeMismatch("text", "Write \"no\" in quotes.");
             return null;
         }
 
@@ -122,18 +122,18 @@ internal static partial class ContainerSettingParser
     }
 
     /// <summary>Converts <c>host=ip</c> or <c>host:ip</c> to the engine's form <c>host:ip</c>.</summary>
-    public static List<string> ExtraHosts(YamlValue value)
+    public static List<string> ParseExtraHosts(YamlValue value)
     {
         var hosts = new List<string>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (item.Word() is not { } text)
+            if (item.ReadNonEmptyString() is not { } text)
                 continue;
             var separator = text.Contains('=') ? text.IndexOf('=') : text.IndexOf(':');
             var name = separator > 0 ? text[..separator].Trim() : "";
-            var addresses = separator > 0 ? text[(separator + 1)..].Split(',').Select(a => HostAddress(a.Trim())).ToList() : [null];
+            var addresses = separator > 0 ? text[(separator + 1)..].Split(',').Select(a => ParseHostAddress(a.Trim())).ToList() : [null];
             if (addresses.Contains(null) || name.Any(c => c is ':' || char.IsWhiteSpace(c)))
-                item.Error("bad_host", $"{item.Path} {item.Shown} is not a valid host-to-IP mapping.", "Use HOST=IP, for example db=10.0.0.5.");
+                item.ReportError("bad_host", $"{item.Path} {item.Shown} is not a valid host-to-IP mapping.", "Use HOST=IP, for example db=10.0.0.5.");
             else
                 hosts.AddRange(addresses.Select(a => $"{name}:{a}"));
         }
@@ -142,10 +142,10 @@ internal static partial class ContainerSettingParser
     }
 
     // An IPv4 address may have brackets too. source: compose-go types/hostList.go
-    private static string? HostAddress(string text) =>
+    private static string? ParseHostAddress(string text) =>
         text is "host-gateway" ? text : IpAddressParser.Parse(text.StartsWith('[') && text.EndsWith(']') && IpAddressParser.IsV4(text[1..^1]) ? text[1..^1] : text);
 
     // source: distribution/reference. Not NonBacktracking, because that engine is built at run time, which costs a command 30 ms.
     [GeneratedRegex(@"\A(?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?(?::[0-9]+)?/|\[[0-9a-fA-F:]+\](?::[0-9]+)?/)?[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*)*(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?(?:@[a-z0-9]+(?:[.+_-][a-z0-9]+)*:[0-9a-fA-F]{32,})?\z")]
-    private static partial Regex ImageName();
+    private static partial Regex ImageNameRegex();
 }

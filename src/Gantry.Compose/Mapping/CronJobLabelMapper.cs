@@ -52,7 +52,7 @@ internal static class CronJobLabelMapper
 
         // `replicas: 0` only keeps Swarm from running the job at the deploy.
         var replicas = AsValue(service, "replicas", service.DeployLabels.GetValueOrDefault(Prefix + "replicas", "1"));
-        if (!service.Mode.IsGlobal && replicas.Int(least: 1) is { } count)
+        if (!service.Mode.IsGlobal && replicas.ReadInt(least: 1) is { } count)
             service.Replicas = new ValueWithPosition<int>(count, replicas.Position);
     }
 

@@ -19,8 +19,8 @@ internal static class CronPolicyMapper
         "services.*.x-gantry.cron",
         new Dictionary<string, Action<ImmutableRecordBuilder<CronPolicy>, YamlValue>>
         {
-            ["history"] = static (d, v) => d.Value = d.Value with { History = v.Int(least: 1) },
-            ["jitter"] = static (d, v) => d.Value = d.Value with { Jitter = v.Duration() ?? default },
+            ["history"] = static (d, v) => d.Value = d.Value with { History = v.ReadInt(least: 1) },
+            ["jitter"] = static (d, v) => d.Value = d.Value with { Jitter = v.ReadDuration() ?? default },
             ["missed"] = static (d, v) => d.Value = v.TryChoice(Misses, out var missed) ? d.Value with { Missed = missed } : d.Value,
             ["overlap"] = static (d, v) => d.Value = v.TryChoice(Overlaps, out var overlap) ? d.Value with { Overlap = overlap } : d.Value,
             ["schedule"] = static (d, v) => d.Value = d.Value with { Schedule = ReadSchedule(v) },
@@ -32,24 +32,24 @@ internal static class CronPolicyMapper
         var draft = new ImmutableRecordBuilder<CronPolicy>(new CronPolicy(""));
         Table.Read(value, draft);
         if (value.Node is YamlNode.Mapping map && map["schedule"] is null)
-            value.Error("bad_schedule", $"{value.Path} has no schedule.", "Add one, for example `schedule: \"0 3 * * *\"` for every night at three.");
+            value.ReportError("bad_schedule", $"{value.Path} has no schedule.", "Add one, for example `schedule: \"0 3 * * *\"` for every night at three.");
         return draft.Value;
     }
 
     public static string ReadSchedule(YamlValue value)
     {
-        if (value.Word() is not { } text)
+        if (value.ReadNonEmptyString() is not { } text)
             return "";
         if (CronSchedule.TryParse(text, null) is not { } schedule)
         {
             var fields = text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length;
-            value.Error("bad_schedule", $"{value.Path} is not a valid schedule: {value.Shown}.", fields is 6 or 7
+            value.ReportError("bad_schedule", $"{value.Path} is not a valid schedule: {value.Shown}.", fields is 6 or 7
                 ? "Remove the fields for seconds and years. Use only minute, hour, day of the month, month, day of the week."
                 : "Write minute, hour, day of the month, month and day of the week, for example `0 3 * * *`, or @hourly, @daily, @weekly, @monthly.");
         }
-        else if (schedule.Next(SomeTime) is null)
+        else if (schedule.GetNextOccurrence(SomeTime) is null)
         {
-            value.Error("bad_schedule", $"{value.Path} never runs: no date matches {value.Shown}.", "Correct the day or the month of the schedule.");
+            value.ReportError("bad_schedule", $"{value.Path} never runs: no date matches {value.Shown}.", "Correct the day or the month of the schedule.");
         }
 
         return text;
@@ -57,8 +57,8 @@ internal static class CronPolicyMapper
 
     public static string? ReadZone(YamlValue value)
     {
-        if (value.Word() is { } name && CronSchedule.FindZone(name) is null)
-            value.Error("bad_schedule", $"{value.Path}: unknown time zone {value.Shown}.", "Use a name such as Europe/Berlin. If the name is correct, install the package tzdata on the server. The default is UTC.");
+        if (value.ReadNonEmptyString() is { } name && CronSchedule.FindZone(name) is null)
+            value.ReportError("bad_schedule", $"{value.Path}: unknown time zone {value.Shown}.", "Use a name such as Europe/Berlin. If the name is correct, install the package tzdata on the server. The default is UTC.");
         return value.Node is YamlNode.Scalar { Text: { Length: > 0 } text } ? text : null;
     }
 }

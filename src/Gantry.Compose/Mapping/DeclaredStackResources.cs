@@ -25,5 +25,5 @@ internal sealed record DeclaredStackResources(
     /// <summary>Services whose IPC namespace others use: the engine shares that of a container only if it was created for it.</summary>
     public HashSet<string> IpcHosts { get; } = [];
 
-    public string FullName(string key) => $"{StackName}_{key}";
+    public string GetFullName(string key) => $"{StackName}_{key}";
 }

@@ -19,17 +19,17 @@ internal static class DependsOnMapper
         new Dictionary<string, Action<ImmutableRecordBuilder<Dependency>, YamlValue>>
         {
             ["condition"] = static (d, v) => d.Value = v.TryChoice(Conditions, out var condition) ? d.Value with { Condition = condition } : d.Value,
-            ["required"] = static (d, v) => d.Value = d.Value with { Required = v.Bool() ?? true },
-            ["restart"] = static (d, v) => d.Value = d.Value with { Restart = v.Bool() ?? false },
+            ["required"] = static (d, v) => d.Value = d.Value with { Required = v.ReadBool() ?? true },
+            ["restart"] = static (d, v) => d.Value = d.Value with { Restart = v.ReadBool() ?? false },
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var (entry, member) in value.Members())
+        foreach (var (entry, member) in value.ReadMembers())
         {
             var draft = new ImmutableRecordBuilder<Dependency>(new Dependency(entry.Key));
             if (member.Node is YamlNode.Mapping map && map["condition"] is null)
-                member.Error("no_condition", $"{member.Path} has no condition.", $"Add one of {string.Join(", ", Conditions.Keys)}.");
+                member.ReportError("no_condition", $"{member.Path} has no condition.", $"Add one of {string.Join(", ", Conditions.Keys)}.");
             Table.Read(member, draft);
             service.DependsOn.Add((draft.Value, entry.KeyPosition));
         }

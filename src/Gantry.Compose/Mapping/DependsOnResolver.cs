@@ -10,7 +10,7 @@ internal static class DependsOnResolver
     private const int MostNamed = 8;
 
     /// <summary>Returns the service's dependencies on active services; an optional one on an inactive service is dropped.</summary>
-    public static IReadOnlyList<Dependency> Of(
+    public static IReadOnlyList<Dependency> Resolve(
         ServiceDeclaration service, IReadOnlyDictionary<string, ServiceDeclaration> all, IReadOnlyDictionary<string, ServiceDeclaration> active)
     {
         var kept = new List<Dependency>();
@@ -19,16 +19,16 @@ internal static class DependsOnResolver
             if (active.TryGetValue(dependency.Service, out var running))
             {
                 if (running.Cron is not null)
-                    CronDependency(service, dependency.Service, at);
+                    ReportCronDependency(service, dependency.Service, at);
                 kept.Add(dependency);
             }
             else if (!all.TryGetValue(dependency.Service, out var other))
             {
-                Undefined(service, dependency.Service, at, all.Keys);
+                ReportUndefined(service, dependency.Service, at, all.Keys);
             }
             else if (dependency.Required)
             {
-                service.Scope.Log.Error(
+                service.Scope.Log.AddError(
                     at,
                     "inactive_dependency",
                     $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(dependency.Service)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.",
@@ -47,7 +47,7 @@ internal static class DependsOnResolver
         {
             if (FindCycle(service, byName, done, s => s.DependsOn.Select(d => d.Dependency.Service)) is not { } cycle)
                 continue;
-            log.Error(
+            log.AddError(
                 byName[cycle[0]].DependsOn.First(d => d.Dependency.Service == cycle[1]).At,
                 "dependency_cycle",
                 $"Circular dependency between services: {string.Join(" -> ", cycle)}.",
@@ -89,17 +89,17 @@ internal static class DependsOnResolver
         return null;
     }
 
-    private static void CronDependency(ServiceDeclaration service, string name, SourcePosition at) => service.Scope.Log.Error(
+    private static void ReportCronDependency(ServiceDeclaration service, string name, SourcePosition at) => service.Scope.Log.AddError(
         at,
         "conflict",
         $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(name)}, which runs on a schedule, not when the stack is deployed.",
         "Remove the dependency, or add a copy of the job without a schedule and depend on that one.");
 
-    private static void Undefined(ServiceDeclaration service, string name, Reading.SourcePosition at, IEnumerable<string> known)
+    private static void ReportUndefined(ServiceDeclaration service, string name, Reading.SourcePosition at, IEnumerable<string> known)
     {
         var names = known.Order(StringComparer.Ordinal).ToList();
-        var near = SpellingAdvisor.Nearest(name, names);
-        service.Scope.Log.Error(
+        var near = SpellingAdvisor.FindNearest(name, names);
+        service.Scope.Log.AddError(
             at,
             "undefined_dependency",
             $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(name)}, which is not a service of this stack.",

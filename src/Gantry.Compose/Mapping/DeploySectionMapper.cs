@@ -30,15 +30,15 @@ internal static class DeploySectionMapper
         "services.*.deploy.placement.preferences[]",
         new Dictionary<string, Action<List<string>, YamlValue>>
         {
-            ["spread"] = static (over, v) => over.AddRange(v.Word() is { } property ? [property] : []),
+            ["spread"] = static (over, v) => over.AddRange(v.ReadNonEmptyString() is { } property ? [property] : []),
         });
 
     public static readonly ComposeKeyTable<ServiceDeclaration> Placement = new(
         "services.*.deploy.placement",
         new Dictionary<string, Action<ServiceDeclaration, YamlValue>>
         {
-            ["constraints"] = static (s, v) => s.Placement = s.Placement with { Constraints = v.Words() },
-            ["max_replicas_per_node"] = static (s, v) => s.Placement = s.Placement with { MaxReplicasPerNode = v.Int() ?? 0 },
+            ["constraints"] = static (s, v) => s.Placement = s.Placement with { Constraints = v.ReadStringList() },
+            ["max_replicas_per_node"] = static (s, v) => s.Placement = s.Placement with { MaxReplicasPerNode = v.ReadInt() ?? 0 },
             ["preferences"] = static (s, v) => s.Placement = s.Placement with { SpreadOver = ReadPreferences(v) },
         });
 
@@ -46,17 +46,17 @@ internal static class DeploySectionMapper
         "services.*.deploy.resources.limits",
         new Dictionary<string, Action<ComputeResourceDeclaration, YamlValue>>
         {
-            ["cpus"] = static (r, v) => r.CpuLimit = ComputeResourceParser.Cpus(v),
-            ["memory"] = static (r, v) => r.MemoryLimit = ComputeResourceParser.Memory(v),
-            ["pids"] = static (r, v) => r.PidsLimit = ComputeResourceParser.Pids(v),
+            ["cpus"] = static (r, v) => r.CpuLimit = ComputeResourceParser.ParseCpus(v),
+            ["memory"] = static (r, v) => r.MemoryLimit = ComputeResourceParser.ParseMemory(v),
+            ["pids"] = static (r, v) => r.PidsLimit = ComputeResourceParser.ParsePids(v),
         });
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<GenericResource>> Discrete = new(
         "services.*.deploy.resources.reservations.generic_resources[].discrete_resource_spec",
         new Dictionary<string, Action<ImmutableRecordBuilder<GenericResource>, YamlValue>>
         {
-            ["kind"] = static (d, v) => d.Value = d.Value with { Kind = v.Word() ?? "" },
-            ["value"] = static (d, v) => d.Value = d.Value with { Value = v.Long(least: 1) ?? 0 },
+            ["kind"] = static (d, v) => d.Value = d.Value with { Kind = v.ReadNonEmptyString() ?? "" },
+            ["value"] = static (d, v) => d.Value = d.Value with { Value = v.ReadLong(least: 1) ?? 0 },
         });
 
     public static readonly ComposeKeyTable<List<GenericResource>> Generic = new(
@@ -70,10 +70,10 @@ internal static class DeploySectionMapper
         "services.*.deploy.resources.reservations",
         new Dictionary<string, Action<ServiceDeclaration, YamlValue>>
         {
-            ["cpus"] = static (s, v) => s.DeployResources.CpuReservation = ComputeResourceParser.Cpus(v),
+            ["cpus"] = static (s, v) => s.DeployResources.CpuReservation = ComputeResourceParser.ParseCpus(v),
             ["devices"] = DeviceAccessMapper.ReadReserved,
             ["generic_resources"] = ReadGeneric,
-            ["memory"] = static (s, v) => s.DeployResources.MemoryReservation = ComputeResourceParser.Memory(v),
+            ["memory"] = static (s, v) => s.DeployResources.MemoryReservation = ComputeResourceParser.ParseMemory(v),
         });
 
     public static readonly ComposeKeyTable<ServiceDeclaration> Resources = new(
@@ -89,9 +89,9 @@ internal static class DeploySectionMapper
         new Dictionary<string, Action<ImmutableRecordBuilder<RestartPolicy>, YamlValue>>
         {
             ["condition"] = static (d, v) => d.Value = v.TryChoice(Conditions, out var condition) ? d.Value with { Condition = condition } : d.Value,
-            ["delay"] = static (d, v) => d.Value = d.Value with { Delay = v.Duration() ?? default },
-            ["max_attempts"] = static (d, v) => d.Value = d.Value with { MaxAttempts = v.Int() },
-            ["window"] = static (d, v) => d.Value = d.Value with { Window = v.Duration() ?? default },
+            ["delay"] = static (d, v) => d.Value = d.Value with { Delay = v.ReadDuration() ?? default },
+            ["max_attempts"] = static (d, v) => d.Value = d.Value with { MaxAttempts = v.ReadInt() },
+            ["window"] = static (d, v) => d.Value = d.Value with { Window = v.ReadDuration() ?? default },
         });
 
     public static readonly ComposeKeyTable<ServiceDeclaration> Table = new(
@@ -102,7 +102,7 @@ internal static class DeploySectionMapper
             ["labels"] = static (s, v) => s.DeployLabels = LabelMapper.Read(v),
             ["mode"] = static (s, v) => s.Mode = v.TryChoice(Modes, out var mode) ? mode : s.Mode,
             ["placement"] = static (s, v) => Placement.Read(v, s),
-            ["replicas"] = static (s, v) => s.Replicas = v.Int() is { } count ? new ValueWithPosition<int>(count, v.Position) : s.Replicas,
+            ["replicas"] = static (s, v) => s.Replicas = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : s.Replicas,
             ["resources"] = static (s, v) => Resources.Read(v, s),
             ["restart_policy"] = static (s, v) => s.DeployRestart = ReadRestart(v),
             ["rollback_config"] = static (s, v) => s.Rollback = UpdatePolicyMapper.Read(v, UpdatePolicyMapper.Rollback),
@@ -111,7 +111,7 @@ internal static class DeploySectionMapper
 
     private static void ReadGeneric(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
             Generic.Read(item, service.GenericResources);
     }
 
@@ -125,7 +125,7 @@ internal static class DeploySectionMapper
     private static List<string> ReadPreferences(YamlValue value)
     {
         var over = new List<string>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
             Preference.Read(item, over);
         return over;
     }
@@ -146,7 +146,7 @@ internal static class DeploySectionMapper
     {
         if (policy is not { Condition: not RestartCondition.None, MaxAttempts: { } most } || policy.Window == TimeSpan.Zero)
             return;
-        var needed = policy.TimeForRestarts(most);
+        var needed = policy.GetTotalDelay(most);
         if (policy.Window > needed)
             return;
 

@@ -17,11 +17,11 @@ internal static class DevelopSectionValidator
         "services.*.develop.watch[].exec",
         new Dictionary<string, Action<YamlValue, YamlValue>>
         {
-            ["command"] = static (_, v) => v.Words(),
-            ["environment"] = static (_, v) => v.Texts(),
-            ["privileged"] = static (_, v) => v.Bool(),
-            ["user"] = static (_, v) => v.Anything(),
-            ["working_dir"] = static (_, v) => v.Anything(),
+            ["command"] = static (_, v) => v.ReadStringList(),
+            ["environment"] = static (_, v) => v.ReadStringMap(),
+            ["privileged"] = static (_, v) => v.ReadBool(),
+            ["user"] = static (_, v) => v.ReadScalar(),
+            ["working_dir"] = static (_, v) => v.ReadScalar(),
         });
 
     public static readonly ComposeKeyTable<YamlValue> Trigger = new(
@@ -30,22 +30,22 @@ internal static class DevelopSectionValidator
         {
             ["action"] = static (_, v) => v.TryChoice(Actions, out var _),
             ["exec"] = static (_, v) => Exec.Read(v, v),
-            ["ignore"] = static (_, v) => v.Words(),
-            ["include"] = static (_, v) => v.Words(),
-            ["initial_sync"] = static (_, v) => v.Bool(),
-            ["path"] = static (_, v) => v.Word(),
-            ["target"] = static (_, v) => v.Word(),
+            ["ignore"] = static (_, v) => v.ReadStringList(),
+            ["include"] = static (_, v) => v.ReadStringList(),
+            ["initial_sync"] = static (_, v) => v.ReadBool(),
+            ["path"] = static (_, v) => v.ReadNonEmptyString(),
+            ["target"] = static (_, v) => v.ReadNonEmptyString(),
         });
 
     private static void ReadTriggers(YamlValue value)
     {
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             Trigger.Read(item, item);
             foreach (var key in (string[])["path", "action"])
             {
                 if (item.Node is YamlNode.Mapping map && map[key] is null or { IsNull: true })
-                    item.Error("bad_watch", $"{item.Path} has no {key}.", $"Add `{key}:`.");
+                    item.ReportError("bad_watch", $"{item.Path} has no {key}.", $"Add `{key}:`.");
             }
         }
     }

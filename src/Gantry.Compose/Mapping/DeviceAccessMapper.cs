@@ -13,27 +13,27 @@ internal static class DeviceAccessMapper
         "services.*.devices[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<Device>, YamlValue>>
         {
-            ["permissions"] = static (d, v) => d.Value = d.Value with { Permissions = Permissions(v) },
-            ["source"] = static (d, v) => d.Value = d.Value with { Source = v.Word() ?? "" },
-            ["target"] = static (d, v) => d.Value = d.Value with { Target = v.WordIfAny() ?? "" },
+            ["permissions"] = static (d, v) => d.Value = d.Value with { Permissions = ReadPermissions(v) },
+            ["source"] = static (d, v) => d.Value = d.Value with { Source = v.ReadNonEmptyString() ?? "" },
+            ["target"] = static (d, v) => d.Value = d.Value with { Target = v.ReadOptionalString() ?? "" },
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> Gpus = RequestTable("services.*.gpus[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> Gpus = CreateRequestTable("services.*.gpus[]");
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> Reserved = RequestTable("services.*.deploy.resources.reservations.devices[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> Reserved = CreateRequestTable("services.*.deploy.resources.reservations.devices[]");
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
         var devices = new List<Device>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             var draft = new ImmutableRecordBuilder<Device>(new Device("", ""));
             Table.Read(item, draft);
             var device = draft.Value;
             if (item.Node is YamlNode.Mapping map && map["source"] is null or { IsNull: true })
-                item.Error("bad_device", $"{item.Path} has no source.", "Add `source:` with the path of the device on the host.");
+                item.ReportError("bad_device", $"{item.Path} has no source.", "Add `source:` with the path of the device on the host.");
             else if (device.Source.Contains('=') && !device.Source.StartsWith('/'))
-                item.Error("unsupported_value", $"{item.Path} is the CDI device {ComposeProblemCollector.Quote(device.Source)}, but this version of Gantry does not support CDI devices.", "Use the path of the device, for example /dev/dri.");
+                item.ReportError("unsupported_value", $"{item.Path} is the CDI device {ComposeProblemCollector.Quote(device.Source)}, but this version of Gantry does not support CDI devices.", "Use the path of the device, for example /dev/dri.");
             else if (device.Source.Length > 0)
                 devices.Add(device.Target.Length > 0 ? device : device with { Target = device.Source });
         }
@@ -41,37 +41,37 @@ internal static class DeviceAccessMapper
         Change(service, d => d with { Mapped = devices });
     }
 
-    public static void ReadRules(ServiceDeclaration service, YamlValue value) => Change(service, d => d with { CgroupRules = value.Words() });
+    public static void ReadRules(ServiceDeclaration service, YamlValue value) => Change(service, d => d with { CgroupRules = value.ReadStringList() });
 
     /// <summary>Adds the capability gpu to each request.</summary>
     public static void ReadGpus(ServiceDeclaration service, YamlValue value) =>
-        AddRequests(service, Requests(value, Gpus).Select(r => r.Capabilities.Contains(Gpu) ? r : r with { Capabilities = [.. r.Capabilities, Gpu] }));
+        AddRequests(service, ReadRequests(value, Gpus).Select(r => r.Capabilities.Contains(Gpu) ? r : r with { Capabilities = [.. r.Capabilities, Gpu] }));
 
-    public static void ReadReserved(ServiceDeclaration service, YamlValue value) => AddRequests(service, Requests(value, Reserved, needsCapabilities: true));
+    public static void ReadReserved(ServiceDeclaration service, YamlValue value) => AddRequests(service, ReadRequests(value, Reserved, needsCapabilities: true));
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> RequestTable(string place) => new(
+    private static ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> CreateRequestTable(string place) => new(
         place,
         new Dictionary<string, Action<ImmutableRecordBuilder<DeviceRequest>, YamlValue>>
         {
-            ["capabilities"] = static (d, v) => d.Value = d.Value with { Capabilities = ContainerSettingParser.Words(v) },
-            ["count"] = static (d, v) => d.Value = d.Value with { Count = Count(v) },
-            ["device_ids"] = static (d, v) => d.Value = d.Value with { Ids = ContainerSettingParser.Words(v) },
-            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.WordIfAny() },
-            ["options"] = static (d, v) => d.Value = d.Value with { Options = v.Texts() },
+            ["capabilities"] = static (d, v) => d.Value = d.Value with { Capabilities = ContainerSettingParser.ParseStrings(v) },
+            ["count"] = static (d, v) => d.Value = d.Value with { Count = ParseCount(v) },
+            ["device_ids"] = static (d, v) => d.Value = d.Value with { Ids = ContainerSettingParser.ParseStrings(v) },
+            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.ReadOptionalString() },
+            ["options"] = static (d, v) => d.Value = d.Value with { Options = v.ReadStringMap() },
         });
 
-    private static List<DeviceRequest> Requests(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> table, bool needsCapabilities = false)
+    private static List<DeviceRequest> ReadRequests(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> table, bool needsCapabilities = false)
     {
         var requests = new List<DeviceRequest>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             var draft = new ImmutableRecordBuilder<DeviceRequest>(new DeviceRequest([]));
             table.Read(item, draft);
             var request = draft.Value;
             if (needsCapabilities && request.Capabilities.Count == 0 && item.Node is YamlNode.Mapping)
-                item.Error("bad_device", $"{item.Path} has no capabilities.", "For example `capabilities: [gpu]`.");
+                item.ReportError("bad_device", $"{item.Path} has no capabilities.", "For example `capabilities: [gpu]`.");
             if (request is { Count: not 0, Ids.Count: > 0 })
-                item.Error("conflict", $"{item.Path} has both count and device_ids.", "Keep one of them.");
+                item.ReportError("conflict", $"{item.Path} has both count and device_ids.", "Keep one of them.");
             requests.Add(request is { Count: 0, Ids.Count: 0 } ? request with { Count = -1 } : request);
         }
 
@@ -88,18 +88,18 @@ internal static class DeviceAccessMapper
         service.Container = service.Container with { Devices = saysNothing ? null : changed };
     }
 
-    private static int Count(YamlValue value)
+    private static int ParseCount(YamlValue value)
     {
         if (value.Node is YamlNode.Scalar scalar && scalar.Text.Equals("all", StringComparison.OrdinalIgnoreCase))
             return -1;
-        return value.Int(least: -1) ?? 0;
+        return value.ReadInt(least: -1) ?? 0;
     }
 
-    private static string Permissions(YamlValue value)
+    private static string ReadPermissions(YamlValue value)
     {
-        var text = value.WordIfAny() ?? "rwm";
+        var text = value.ReadOptionalString() ?? "rwm";
         if (text.Any(c => c is not ('r' or 'w' or 'm')))
-            value.Error("bad_device", $"{value.Path} must be a combination of r, w and m, but it is {value.Shown}.");
+            value.ReportError("bad_device", $"{value.Path} must be a combination of r, w and m, but it is {value.Shown}.");
         return text;
     }
 }

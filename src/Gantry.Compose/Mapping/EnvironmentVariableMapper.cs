@@ -12,23 +12,23 @@ internal static class EnvironmentVariableMapper
         new Dictionary<string, Action<EnvFileDeclaration, YamlValue>>
         {
             ["format"] = static (d, v) => d.IsRaw = IsRaw(v),
-            ["path"] = static (d, v) => d.Path = v.Word(),
-            ["required"] = static (d, v) => d.IsRequired = v.Bool() ?? true,
+            ["path"] = static (d, v) => d.Path = v.ReadNonEmptyString(),
+            ["required"] = static (d, v) => d.IsRequired = v.ReadBool() ?? true,
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var (entry, member) in value.Members())
+        foreach (var (entry, member) in value.ReadMembers())
         {
             if (entry.Key.Length == 0 || entry.Key.Contains('=') || entry.Key.Contains('\0'))
             {
-                value.Log.Error(entry.KeyPosition, "bad_variable", $"{ComposeProblemCollector.Quote(entry.Key)} in {value.Path} is not a valid variable name.");
+                value.Log.AddError(entry.KeyPosition, "bad_variable", $"{ComposeProblemCollector.Quote(entry.Key)} in {value.Path} is not a valid variable name.");
             }
             else if (entry.Value.IsNull)
             {
                 service.Environment[entry.Key] = null;
             }
-            else if (member.Anything() is { } text)
+            else if (member.ReadScalar() is { } text)
             {
                 SwarmTemplateValidator.Check(text, member);
                 service.Environment[entry.Key] = text;
@@ -38,14 +38,14 @@ internal static class EnvironmentVariableMapper
 
     public static void ReadFiles(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             var draft = new EnvFileDeclaration();
             Table.Read(item, draft);
             if (draft.Path is { } path)
                 ReadFile(service, item, path, draft);
             else if (item.Node is YamlNode.Mapping map && map["path"] is null or { IsNull: true })
-                item.Error("no_path", $"{item.Path} has no path.");
+                item.ReportError("no_path", $"{item.Path} has no path.");
         }
     }
 
@@ -54,26 +54,26 @@ internal static class EnvironmentVariableMapper
         if (service.Scope.Bundle.Find(path) is not { } file)
         {
             if (draft.IsRequired)
-                item.Error("file_missing", $"Env file {ComposeProblemCollector.Quote(path)} not found.", "Create the file, or set `required: false` next to its path.");
+                item.ReportError("file_missing", $"Env file {ComposeProblemCollector.Quote(path)} not found.", "Create the file, or set `required: false` next to its path.");
             return;
         }
 
-        var parsed = draft.IsRaw ? DotenvParser.ParseRaw(file.Path, file.Content, Variable) : DotenvParser.Parse(file.Path, file.Content, Variable, service.FileEnvironment);
-        item.Log.Errors(parsed.Problems);
+        var parsed = draft.IsRaw ? DotenvParser.ParseRaw(file.Path, file.Content, FindVariable) : DotenvParser.Parse(file.Path, file.Content, FindVariable, service.FileEnvironment);
+        item.Log.AddErrors(parsed.Problems);
         foreach (var (name, text) in parsed.Values)
             service.FileEnvironment[name] = text;
 
-        string? Variable(string name) => service.Scope.Bundle.Variables.GetValueOrDefault(name) ?? Written(service, name);
+        string? FindVariable(string name) => service.Scope.Bundle.Variables.GetValueOrDefault(name) ?? FindDeclaredValue(service, name);
     }
 
     // The value in `environment`, even if that comes later in the service.
-    private static string? Written(ServiceDeclaration service, string name) =>
+    private static string? FindDeclaredValue(ServiceDeclaration service, string name) =>
         service.Value.Node is YamlNode.Mapping map && map["environment"] is YamlNode.Mapping environment && environment[name] is YamlNode.Scalar { IsNull: false } scalar ? scalar.Text : null;
 
     private static bool IsRaw(YamlValue value)
     {
-        if (value.Word() is { } format and not "raw")
-            value.Error("bad_choice", $"{value.Path} must be raw, but it is {ComposeProblemCollector.Quote(format)}.", "Remove `format` to use the default format.");
+        if (value.ReadNonEmptyString() is { } format and not "raw")
+            value.ReportError("bad_choice", $"{value.Path} must be raw, but it is {ComposeProblemCollector.Quote(format)}.", "Remove `format` to use the default format.");
         return true;
     }
 }

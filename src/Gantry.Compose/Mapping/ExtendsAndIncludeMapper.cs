@@ -9,16 +9,16 @@ internal static class ExtendsAndIncludeMapper
         "services.*.extends",
         new Dictionary<string, Action<ExtendsDeclaration, YamlValue>>
         {
-            ["file"] = static (d, v) => d.File = v.Word(),
-            ["service"] = static (d, v) => d.Service = v.Word(),
+            ["file"] = static (d, v) => d.File = v.ReadNonEmptyString(),
+            ["service"] = static (d, v) => d.Service = v.ReadNonEmptyString(),
         });
 
     public static readonly ComposeKeyTable<IncludeDeclaration> Include = new(
         "include[]",
         new Dictionary<string, Action<IncludeDeclaration, YamlValue>>
         {
-            ["env_file"] = static (d, v) => d.EnvFiles = v.Words(),
-            ["path"] = static (d, v) => d.Paths = v.Words(),
-            ["project_directory"] = static (d, v) => d.ProjectDirectory = v.Word(),
+            ["env_file"] = static (d, v) => d.EnvFiles = v.ReadStringList(),
+            ["path"] = static (d, v) => d.Paths = v.ReadStringList(),
+            ["project_directory"] = static (d, v) => d.ProjectDirectory = v.ReadNonEmptyString(),
         });
 }

@@ -7,13 +7,13 @@ internal static class ExternalResourceMapper
 {
     public static string? ReadName(YamlValue value)
     {
-        if (value.WordIfAny() is not { } name)
+        if (value.ReadOptionalString() is not { } name)
             return null;
         if (ResourceNameValidator.IsEngineName(name))
             return name;
-        if (SwarmTemplateValidator.Refuse(name, value))
+        if (SwarmTemplateValidator.RejectTemplate(name, value))
             return null;
-        value.Error("bad_name", $"{value.Path} {value.Shown} is not a valid name: use letters, digits and _ . - and start with a letter or digit.");
+        value.ReportError("bad_name", $"{value.Path} {value.Shown} is not a valid name: use letters, digits and _ . - and start with a letter or digit.");
         return null;
     }
 
@@ -21,13 +21,13 @@ internal static class ExternalResourceMapper
     /// <param name="isRefused">As in compose-go: true for volumes, where this is an error; for others the settings are ignored.</param>
     public static void CheckNothingElse(YamlValue thing, bool isRefused)
     {
-        foreach (var (entry, _) in thing.Members())
+        foreach (var (entry, _) in thing.ReadMembers())
         {
             if (entry.Key is "external" or "name" || entry.Value.IsNull || entry.Key.StartsWith("x-", StringComparison.Ordinal))
                 continue;
             var (at, hint) = (entry.KeyPosition, $"Remove '{entry.Key}', or remove 'external'.");
             if (isRefused)
-                thing.Log.Error(at, "external_conflict", $"{thing.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} would have no effect.", hint);
+                thing.Log.AddError(at, "external_conflict", $"{thing.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} would have no effect.", hint);
             else
                 thing.Log.Warn(at, "external_conflict", $"{thing.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} has no effect.", hint);
         }

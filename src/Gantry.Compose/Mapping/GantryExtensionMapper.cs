@@ -27,11 +27,11 @@ internal static class GantryExtensionMapper
         {
             ["command"] = static (p, v) => p.Set(v, new HealthProbe(HealthProbeType.Command, Command: ReadCommand(v))),
             ["http"] = static (p, v) => p.Set(v, ReadEndpoint(v, HealthProbeType.Http, Http)),
-            ["interval"] = static (p, v) => p.Interval = Positive(v),
-            ["retries"] = static (p, v) => p.Retries = v.Int(least: 1) ?? p.Retries,
-            ["start_period"] = static (p, v) => p.StartPeriod = v.Duration() ?? default,
+            ["interval"] = static (p, v) => p.Interval = ReadPositiveDuration(v),
+            ["retries"] = static (p, v) => p.Retries = v.ReadInt(least: 1) ?? p.Retries,
+            ["start_period"] = static (p, v) => p.StartPeriod = v.ReadDuration() ?? default,
             ["tcp"] = static (p, v) => p.Set(v, ReadEndpoint(v, HealthProbeType.Tcp, Tcp)),
-            ["timeout"] = static (p, v) => p.Timeout = Positive(v),
+            ["timeout"] = static (p, v) => p.Timeout = ReadPositiveDuration(v),
         });
 
     public static readonly ComposeKeyTable<ServiceDeclaration> Table = new(
@@ -48,7 +48,7 @@ internal static class GantryExtensionMapper
             ["probe"] = static (s, v) => AddProbe(s, v),
             ["probes"] = static (s, v) =>
             {
-                foreach (var item in v.Items())
+                foreach (var item in v.ReadItems())
                     AddProbe(s, item);
             },
             ["release"] = RolloutPolicyMapper.Read,
@@ -68,39 +68,39 @@ internal static class GantryExtensionMapper
         var draft = new ImmutableRecordBuilder<HealthProbe>(new HealthProbe(kind));
         table.Read(value, draft);
         if (draft.Value.Port == 0)
-            value.Error("bad_probe", $"{value.Path} needs a port.", "Add `port:` with the container port.");
+            value.ReportError("bad_probe", $"{value.Path} needs a port.", "Add `port:` with the container port.");
         return draft.Value;
     }
 
-    public static TimeSpan? Positive(YamlValue value)
+    public static TimeSpan? ReadPositiveDuration(YamlValue value)
     {
-        if (value.Duration() is not { } duration || duration > TimeSpan.Zero)
-            return value.Duration();
-        value.Error("bad_duration", $"{value.Path} must be more than 0.");
+        if (value.ReadDuration() is not { } duration || duration > TimeSpan.Zero)
+            return value.ReadDuration();
+        value.ReportError("bad_duration", $"{value.Path} must be more than 0.");
         return null;
     }
 
     public static int ReadPort(YamlValue value)
     {
-        var port = value.Int(least: 1) ?? 0;
+        var port = value.ReadInt(least: 1) ?? 0;
         if (port > ushort.MaxValue)
-            value.Error("bad_port", $"{value.Path} must be a port from 1 to 65535, but it is {value.Shown}.");
+            value.ReportError("bad_port", $"{value.Path} must be a port from 1 to 65535, but it is {value.Shown}.");
         return port;
     }
 
     private static string ReadPath(YamlValue value)
     {
-        var path = value.Word() ?? "/";
+        var path = value.ReadNonEmptyString() ?? "/";
         if (!path.StartsWith('/') || path.Any(c => char.IsControl(c) || c is ' '))
-            value.Error("bad_probe", $"{value.Path} must be a path that starts with '/', but it is {value.Shown}.");
+            value.ReportError("bad_probe", $"{value.Path} must be a path that starts with '/', but it is {value.Shown}.");
         return path;
     }
 
     public static IReadOnlyList<string> ReadCommand(YamlValue value)
     {
-        var words = value.Node is Reading.YamlNode.Scalar ? ShellWordSplitter.Split(value.Text() ?? "") : ContainerSettingParser.Words(value);
+        var words = value.Node is Reading.YamlNode.Scalar ? ShellWordSplitter.Split(value.ReadString() ?? "") : ContainerSettingParser.ParseStrings(value);
         if (words is null or [])
-            value.Error("bad_command", $"{value.Path} is not a valid command.", "Write it as a list: [\"pg_isready\", \"-q\"].");
+            value.ReportError("bad_command", $"{value.Path} is not a valid command.", "Write it as a list: [\"pg_isready\", \"-q\"].");
         return words ?? [];
     }
 }

@@ -20,14 +20,14 @@ internal sealed class HealthProbeDeclaration
     public void Set(YamlValue value, HealthProbe probe)
     {
         if (_probe is not null)
-            value.Error("bad_probe", $"{value.Path}: a probe can only have one of http, tcp and command.", "For more than one check, use a list in `probes:`.");
+            value.ReportError("bad_probe", $"{value.Path}: a probe can only have one of http, tcp and command.", "For more than one check, use a list in `probes:`.");
         _probe = probe;
     }
 
     public HealthProbe? Finish(YamlValue value)
     {
         if (_probe is null)
-            value.Error("bad_probe", $"{value.Path} has no check.", "Add one of http, tcp or command.");
+            value.ReportError("bad_probe", $"{value.Path} has no check.", "Add one of http, tcp or command.");
         return _probe is null ? null : _probe with { Interval = Interval, Timeout = Timeout, StartPeriod = StartPeriod, Retries = Retries };
     }
 }

@@ -29,81 +29,81 @@ internal static class IngressRouteMapper
         "services.*.x-gantry.ingress[].headers",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
         {
-            ["request"] = static (d, v) => d.Value = d.Value with { RequestHeaders = HeadersOf(v) },
-            ["response"] = static (d, v) => d.Value = d.Value with { ResponseHeaders = HeadersOf(v) },
+            ["request"] = static (d, v) => d.Value = d.Value with { RequestHeaders = ReadHeaders(v) },
+            ["response"] = static (d, v) => d.Value = d.Value with { ResponseHeaders = ReadHeaders(v) },
         });
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<PathRewriteRule>> Replace = new(
         "services.*.x-gantry.ingress[].replace",
         new Dictionary<string, Action<ImmutableRecordBuilder<PathRewriteRule>, YamlValue>>
         {
-            ["pattern"] = static (d, v) => d.Value = d.Value with { Pattern = PatternOf(v) },
-            ["with"] = static (d, v) => d.Value = d.Value with { With = v.Text() ?? "" },
+            ["pattern"] = static (d, v) => d.Value = d.Value with { Pattern = ReadPattern(v) },
+            ["with"] = static (d, v) => d.Value = d.Value with { With = v.ReadString() ?? "" },
         });
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressHealthCheck>> Health = new(
         "services.*.x-gantry.ingress[].health",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressHealthCheck>, YamlValue>>
         {
-            ["interval"] = static (d, v) => d.Value = d.Value with { Interval = v.Duration() ?? d.Value.Interval },
-            ["path"] = static (d, v) => d.Value = d.Value with { Path = v.Word() ?? d.Value.Path },
+            ["interval"] = static (d, v) => d.Value = d.Value with { Interval = v.ReadDuration() ?? d.Value.Interval },
+            ["path"] = static (d, v) => d.Value = d.Value with { Path = v.ReadNonEmptyString() ?? d.Value.Path },
         });
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<ForwardAuthPolicy>> ForwardAuth = new(
         "services.*.x-gantry.ingress[].forward_auth",
         new Dictionary<string, Action<ImmutableRecordBuilder<ForwardAuthPolicy>, YamlValue>>
         {
-            ["address"] = static (d, v) => d.Value = d.Value with { Address = v.Word() ?? "" },
-            ["copy_headers"] = static (d, v) => d.Value = d.Value with { CopyHeaders = [.. v.Words()] },
+            ["address"] = static (d, v) => d.Value = d.Value with { Address = v.ReadNonEmptyString() ?? "" },
+            ["copy_headers"] = static (d, v) => d.Value = d.Value with { CopyHeaders = [.. v.ReadStringList()] },
         });
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> Timeouts = new(
         "services.*.x-gantry.ingress[].timeouts",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
         {
-            ["idle"] = static (d, v) => d.Value = d.Value with { IdleTimeout = v.Duration() ?? default },
-            ["response"] = static (d, v) => d.Value = d.Value with { ResponseTimeout = v.Duration() ?? default },
+            ["idle"] = static (d, v) => d.Value = d.Value with { IdleTimeout = v.ReadDuration() ?? default },
+            ["response"] = static (d, v) => d.Value = d.Value with { ResponseTimeout = v.ReadDuration() ?? default },
         });
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> Table = new(
         "services.*.x-gantry.ingress[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
         {
-            ["allow"] = static (d, v) => d.Value = d.Value with { Allow = [.. Ranges(v)] },
-            ["basic_auth"] = static (d, v) => d.Value = d.Value with { BasicAuth = v.Word() },
-            ["compress"] = static (d, v) => d.Value = d.Value with { Compresses = v.Bool() ?? false },
-            ["cors_origins"] = static (d, v) => d.Value = d.Value with { CorsOrigins = [.. v.Words()] },
-            ["deny"] = static (d, v) => d.Value = d.Value with { Deny = [.. Ranges(v)] },
+            ["allow"] = static (d, v) => d.Value = d.Value with { Allow = [.. ReadRanges(v)] },
+            ["basic_auth"] = static (d, v) => d.Value = d.Value with { BasicAuth = v.ReadNonEmptyString() },
+            ["compress"] = static (d, v) => d.Value = d.Value with { Compresses = v.ReadBool() ?? false },
+            ["cors_origins"] = static (d, v) => d.Value = d.Value with { CorsOrigins = [.. v.ReadStringList()] },
+            ["deny"] = static (d, v) => d.Value = d.Value with { Deny = [.. ReadRanges(v)] },
             ["forward_auth"] = static (d, v) => d.Value = d.Value with { ForwardAuth = ReadForwardAuth(v) },
             ["headers"] = static (d, v) => Headers.Read(v, d),
-            ["health"] = static (d, v) => d.Value = d.Value with { Health = HealthOf(v) },
-            ["host"] = static (d, v) => d.Value = d.Value with { Hosts = [.. d.Value.Hosts, .. Hosts(v)] },
-            ["hosts"] = static (d, v) => d.Value = d.Value with { Hosts = [.. d.Value.Hosts, .. Hosts(v)] },
-            ["maintenance"] = static (d, v) => d.Value = d.Value with { Maintenance = MaintenanceOf(v) },
-            ["max_body_size"] = static (d, v) => d.Value = d.Value with { MaxBodyBytes = v.Bytes() ?? 0 },
-            ["path"] = static (d, v) => d.Value = d.Value with { Paths = [.. d.Value.Paths, .. Paths(v)] },
-            ["paths"] = static (d, v) => d.Value = d.Value with { Paths = [.. d.Value.Paths, .. Paths(v)] },
+            ["health"] = static (d, v) => d.Value = d.Value with { Health = ReadHealth(v) },
+            ["host"] = static (d, v) => d.Value = d.Value with { Hosts = [.. d.Value.Hosts, .. ReadHosts(v)] },
+            ["hosts"] = static (d, v) => d.Value = d.Value with { Hosts = [.. d.Value.Hosts, .. ReadHosts(v)] },
+            ["maintenance"] = static (d, v) => d.Value = d.Value with { Maintenance = ReadMaintenance(v) },
+            ["max_body_size"] = static (d, v) => d.Value = d.Value with { MaxBodyBytes = v.ReadByteSize() ?? 0 },
+            ["path"] = static (d, v) => d.Value = d.Value with { Paths = [.. d.Value.Paths, .. ReadPaths(v)] },
+            ["paths"] = static (d, v) => d.Value = d.Value with { Paths = [.. d.Value.Paths, .. ReadPaths(v)] },
             ["policy"] = static (d, v) => d.Value = v.TryChoice(Policies, out var policy) ? d.Value with { Policy = policy } : d.Value,
             ["port"] = static (d, v) => d.Value = d.Value with { Port = GantryExtensionMapper.ReadPort(v) },
             ["protocol"] = static (d, v) => d.Value = v.TryChoice(Protocols, out var isH2c) ? d.Value with { IsH2c = isH2c } : d.Value,
             ["plain_http"] = static (d, v) => d.Value = v.TryChoice(PlainHttp, out var allows) ? d.Value with { AllowsHttp = allows } : d.Value,
-            ["rate_limit"] = static (d, v) => d.Value = d.Value with { RateLimit = RateOf(v) },
-            ["redirect"] = static (d, v) => d.Value = d.Value with { RedirectTo = TargetOf(v) },
-            ["redirect_permanent"] = static (d, v) => d.Value = d.Value with { IsPermanent = v.Bool() ?? false },
-            ["replace"] = static (d, v) => d.Value = d.Value with { Replace = ReplacementOf(v) },
-            ["sticky"] = static (d, v) => d.Value = d.Value with { IsSticky = v.Bool() ?? false },
-            ["strip_prefix"] = static (d, v) => d.Value = d.Value with { StripsPrefix = v.Bool() ?? false },
-            ["tls"] = static (d, v) => d.Value = d.Value with { Tls = v.Word() is { } tls && tls != IngressTlsKeywords.Off ? tls : null },
+            ["rate_limit"] = static (d, v) => d.Value = d.Value with { RateLimit = ReadRate(v) },
+            ["redirect"] = static (d, v) => d.Value = d.Value with { RedirectTo = ReadTarget(v) },
+            ["redirect_permanent"] = static (d, v) => d.Value = d.Value with { IsPermanent = v.ReadBool() ?? false },
+            ["replace"] = static (d, v) => d.Value = d.Value with { Replace = ReadReplacement(v) },
+            ["sticky"] = static (d, v) => d.Value = d.Value with { IsSticky = v.ReadBool() ?? false },
+            ["strip_prefix"] = static (d, v) => d.Value = d.Value with { StripsPrefix = v.ReadBool() ?? false },
+            ["tls"] = static (d, v) => d.Value = d.Value with { Tls = v.ReadNonEmptyString() is { } tls && tls != IngressTlsKeywords.Off ? tls : null },
             ["timeouts"] = static (d, v) => Timeouts.Read(v, d),
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var item in value.Node is YamlNode.Sequence ? value.Items() : [value])
+        foreach (var item in value.Node is YamlNode.Sequence ? value.ReadItems() : [value])
         {
             var draft = new ImmutableRecordBuilder<IngressRoute>(new IngressRoute(0));
             if (item.Node is YamlNode.Scalar)
-                draft.Value = draft.Value with { Hosts = [.. Hosts(item)] };
+                draft.Value = draft.Value with { Hosts = [.. ReadHosts(item)] };
             else
                 Table.Read(item, draft);
             service.Ingress.Add((draft.Value, item));
@@ -121,30 +121,30 @@ internal static class IngressRouteMapper
         foreach (var (_, value) in routes.Where(r => r.Route is { Port: 0, RedirectTo: null } && ports.Count != 1))
         {
             var found = ports.Count == 0 ? "the service exposes no port" : $"the service has several ports: {string.Join(" and ", ports)}";
-            value.Error("bad_port", $"{value.Path} must set the container port for its ingress: {found}.", "Add `port:`, for example {host: app.example.com, port: 8080}.");
+            value.ReportError("bad_port", $"{value.Path} must set the container port for its ingress: {found}.", "Add `port:`, for example {host: app.example.com, port: 8080}.");
         }
 
         foreach (var (_, value) in routes.Where(r => r.Route.Tls is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal && (r.Route.Hosts.Count == 0 || r.Route.Hosts.Any(IngressHostNameNormalizer.IsWildcard))))
-            value.Error("bad_tls", $"{value.Path} needs fully qualified host names (such as app.example.com) to get a certificate.", "Set `host:` to names without a wildcard, or set `tls:` to the name of a stored certificate: gantry certificate create NAME --cert FILE --key FILE.");
-        return [.. routes.Select(r => Completed(r.Route, service, ports.FirstOrDefault()))];
+            value.ReportError("bad_tls", $"{value.Path} needs fully qualified host names (such as app.example.com) to get a certificate.", "Set `host:` to names without a wildcard, or set `tls:` to the name of a stored certificate: gantry certificate create NAME --cert FILE --key FILE.");
+        return [.. routes.Select(r => CompleteRoute(r.Route, service, ports.FirstOrDefault()))];
     }
 
     // Secrets of the stack are known by their names in the file.
-    private static IngressRoute Completed(IngressRoute route, ServiceDeclaration service, int port) => route with
+    private static IngressRoute CompleteRoute(IngressRoute route, ServiceDeclaration service, int port) => route with
     {
         Port = route.Port == 0 ? port : route.Port,
         BasicAuth = route.BasicAuth is { } secret && service.Scope.DeclaredSecrets.TryGetValue(secret, out var declared) ? declared.Name : route.BasicAuth,
     };
 
-    private static IEnumerable<string> Hosts(YamlValue value)
+    private static IEnumerable<string> ReadHosts(YamlValue value)
     {
-        foreach (var word in value.Words())
+        foreach (var word in value.ReadStringList())
         {
             var host = IngressHostNameNormalizer.Normalize(word);
             if (IngressHostNameNormalizer.IsValid(host))
                 yield return host;
             else
-                value.Error("bad_host", $"{value.Path} must be a host name, but it is {ComposeProblemCollector.Quote(word)}.", "For example app.example.com, or *.example.com for all direct subdomains of example.com.");
+                value.ReportError("bad_host", $"{value.Path} must be a host name, but it is {ComposeProblemCollector.Quote(word)}.", "For example app.example.com, or *.example.com for all direct subdomains of example.com.");
         }
     }
 
@@ -156,7 +156,7 @@ internal static class IngressRouteMapper
     /// <summary>Returns the TCP ports of a container that its service publishes or exposes.</summary>
     public static List<int> GetPorts(IEnumerable<PublishedPort> published, ContainerSpec container) =>
     [
-        .. published.Where(p => p.Protocol == "tcp").Select(p => p.Target).Union(container.Expose.Select(ContainerPort.Exposed)
+        .. published.Where(p => p.Protocol == "tcp").Select(p => p.Target).Union(container.Expose.Select(ContainerPort.ParseExposed)
             .OfType<ContainerPort>().Where(p => !p.Protocol.Equals("udp", StringComparison.OrdinalIgnoreCase)).Select(p => p.Port)),
     ];
 
@@ -165,102 +165,102 @@ internal static class IngressRouteMapper
         var draft = new ImmutableRecordBuilder<ForwardAuthPolicy>(new ForwardAuthPolicy(""));
         ForwardAuth.Read(value, draft);
         if (!ForwardAuthPolicy.IsAddress(draft.Value.Address))
-            value.Error("bad_url", $"{value.Path}.address must be a URL without a user name.", "For example http://authelia:9091/api/authz/forward-auth.");
+            value.ReportError("bad_url", $"{value.Path}.address must be a URL without a user name.", "For example http://authelia:9091/api/authz/forward-auth.");
         return draft.Value;
     }
 
-    private static IEnumerable<string> Paths(YamlValue value)
+    private static IEnumerable<string> ReadPaths(YamlValue value)
     {
-        foreach (var word in value.Words())
+        foreach (var word in value.ReadStringList())
         {
             if (IsPath(word.EndsWith('*') ? word[..^1] : word))
                 yield return word;
             else
-                value.Error("bad_path", $"{value.Path} must be a path prefix that starts with '/', but it is {ComposeProblemCollector.Quote(word)}.", "For example /api, which also matches /api/users.");
+                value.ReportError("bad_path", $"{value.Path} must be a path prefix that starts with '/', but it is {ComposeProblemCollector.Quote(word)}.", "For example /api, which also matches /api/users.");
         }
     }
 
-    private static IngressHealthCheck HealthOf(YamlValue value)
+    private static IngressHealthCheck ReadHealth(YamlValue value)
     {
         var draft = new ImmutableRecordBuilder<IngressHealthCheck>(IngressHealthCheck.Default);
         Health.Read(value, draft);
         if (!IsPath(draft.Value.Path))
-            value.Error("bad_path", $"{value.Path}.path must be a path that starts with '/', but it is {ComposeProblemCollector.Quote(draft.Value.Path)}.", "For example /healthz.");
+            value.ReportError("bad_path", $"{value.Path}.path must be a path that starts with '/', but it is {ComposeProblemCollector.Quote(draft.Value.Path)}.", "For example /healthz.");
         if (draft.Value.Interval < TimeSpan.FromSeconds(1) || draft.Value.Interval > TimeSpan.FromHours(1))
-            value.Error("bad_duration", $"{value.Path}.interval must be from 1s to 1h.", "For example 10s.");
+            value.ReportError("bad_duration", $"{value.Path}.interval must be from 1s to 1h.", "For example 10s.");
         return draft.Value;
     }
 
-    private static IEnumerable<string> Ranges(YamlValue value)
+    private static IEnumerable<string> ReadRanges(YamlValue value)
     {
-        foreach (var word in value.Words())
+        foreach (var word in value.ReadStringList())
         {
             if (IpRangeNormalizer.Normalize(word) is { } range)
                 yield return range;
             else
-                value.Error("bad_address", $"{value.Path} must be an IP address or a CIDR range, but it is {ComposeProblemCollector.Quote(word)}.", "For example 192.0.2.0/24.");
+                value.ReportError("bad_address", $"{value.Path} must be an IP address or a CIDR range, but it is {ComposeProblemCollector.Quote(word)}.", "For example 192.0.2.0/24.");
         }
     }
 
-    private static Dictionary<string, string> HeadersOf(YamlValue value)
+    private static Dictionary<string, string> ReadHeaders(YamlValue value)
     {
         var headers = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        foreach (var (name, text) in value.Texts())
+        foreach (var (name, text) in value.ReadStringMap())
         {
             if (IsHeader(name, text))
                 headers[name] = text;
             else
-                value.Error("bad_header", $"{value.Path} has an invalid HTTP header: {ComposeProblemCollector.Quote(name)}.", "Use a name such as X-Frame-Options and a value without line breaks.");
+                value.ReportError("bad_header", $"{value.Path} has an invalid HTTP header: {ComposeProblemCollector.Quote(name)}.", "Use a name such as X-Frame-Options and a value without line breaks.");
         }
 
         return headers;
     }
 
-    private static string PatternOf(YamlValue value)
+    private static string ReadPattern(YamlValue value)
     {
-        var pattern = value.Word() ?? "";
+        var pattern = value.ReadNonEmptyString() ?? "";
         try
         {
             _ = new Regex(pattern);
         }
         catch (ArgumentException wrong)
         {
-            value.Error("bad_pattern", $"{value.Path} is not a regular expression: {wrong.Message}");
+            value.ReportError("bad_pattern", $"{value.Path} is not a regular expression: {wrong.Message}");
         }
 
         return pattern;
     }
 
-    private static PathRewriteRule? ReplacementOf(YamlValue value)
+    private static PathRewriteRule? ReadReplacement(YamlValue value)
     {
         var draft = new ImmutableRecordBuilder<PathRewriteRule>(new PathRewriteRule("", ""));
         Replace.Read(value, draft);
         if (draft.Value.Pattern.Length > 0)
             return draft.Value;
-        value.Error("bad_pattern", $"{value.Path} needs a pattern.", "For example {pattern: ^/old/, with: /new/}.");
+        value.ReportError("bad_pattern", $"{value.Path} needs a pattern.", "For example {pattern: ^/old/, with: /new/}.");
         return null;
     }
 
-    private static string? TargetOf(YamlValue value)
+    private static string? ReadTarget(YamlValue value)
     {
-        var target = value.Word();
+        var target = value.ReadNonEmptyString();
         if (target is null || (Uri.TryCreate(target, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && !target.Any(char.IsControl)))
             return target;
-        value.Error("bad_url", $"{value.Path} must be a URL, but it is {value.Shown}.", "For example https://www.example.com. If the URL has no path, the path of the request is kept.");
+        value.ReportError("bad_url", $"{value.Path} must be a URL, but it is {value.Shown}.", "For example https://www.example.com. If the URL has no path, the path of the request is kept.");
         return null;
     }
 
-    private static string? MaintenanceOf(YamlValue value) => value.Node is YamlNode.Scalar { Kind: ScalarKind.Bool }
-        ? value.Bool() is true ? "This service is down for maintenance. Try again later." : null
-        : value.Word();
+    private static string? ReadMaintenance(YamlValue value) => value.Node is YamlNode.Scalar { Kind: ScalarKind.Bool }
+        ? value.ReadBool() is true ? "This service is down for maintenance. Try again later." : null
+        : value.ReadNonEmptyString();
 
-    private static RateLimit? RateOf(YamlValue value)
+    private static RateLimit? ReadRate(YamlValue value)
     {
-        if (value.Word() is not { } text)
+        if (value.ReadNonEmptyString() is not { } text)
             return null;
         if (text.Split('/') is [var count, [var unit]] && int.TryParse(count, out var requests) && requests > 0 && Periods.TryGetValue(unit, out var per))
             return new RateLimit(requests, per);
-        value.Error("bad_rate", $"{value.Path} must be a number of requests per second, minute or hour, but it is {value.Shown}.", "For example 10/s, 100/m or 1000/h.");
+        value.ReportError("bad_rate", $"{value.Path} must be a number of requests per second, minute or hour, but it is {value.Shown}.", "For example 10/s, 100/m or 1000/h.");
         return null;
     }
 }

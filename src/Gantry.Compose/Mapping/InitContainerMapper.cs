@@ -12,16 +12,16 @@ internal static class InitContainerMapper
             LifecycleHookMapper.GetKeys<ImmutableRecordBuilder<InitContainer>>(
                 static (d, change) => d.Value = d.Value with { Process = change(d.Value.Process) }))
         {
-            ["image"] = static (d, v) => d.Value = d.Value with { Image = ContainerSettingParser.Image(v) },
-            ["per_replica"] = static (d, v) => d.Value = d.Value with { PerReplica = v.Bool() ?? false },
+            ["image"] = static (d, v) => d.Value = d.Value with { Image = ContainerSettingParser.ParseImage(v) },
+            ["per_replica"] = static (d, v) => d.Value = d.Value with { PerReplica = v.ReadBool() ?? false },
         });
 
-    public static IReadOnlyList<InitContainer> Read(YamlValue value) => [.. value.Items().Select(item =>
+    public static IReadOnlyList<InitContainer> Read(YamlValue value) => [.. value.ReadItems().Select(item =>
     {
         var draft = new ImmutableRecordBuilder<InitContainer>(new InitContainer(new LifecycleHook([])));
         Table.Read(item, draft);
         if (draft.Value is { Image: null, Process.Command.Count: 0 })
-            item.Error("bad_command", $"{item.Path} needs a command or an image.", "Add `command:` with the command to run before the service starts.");
+            item.ReportError("bad_command", $"{item.Path} needs a command or an image.", "Add `command:` with the command to run before the service starts.");
         return draft.Value;
     })];
 }

@@ -10,7 +10,7 @@ namespace Gantry.Compose.Mapping;
 /// </summary>
 internal static partial class IpAddressParser
 {
-    public static bool IsV4(string text) => DottedQuad().IsMatch(text) && IPAddress.TryParse(text, out _);
+    public static bool IsV4(string text) => DottedQuadRegex().IsMatch(text) && IPAddress.TryParse(text, out _);
 
     /// <returns>The address in canonical form without brackets; null if it is invalid.</returns>
     public static string? Parse(string text)
@@ -24,5 +24,5 @@ internal static partial class IpAddressParser
     }
 
     [GeneratedRegex(@"\A(?:0|[1-9][0-9]{0,2})(?:\.(?:0|[1-9][0-9]{0,2})){3}\z")]
-    private static partial Regex DottedQuad();
+    private static partial Regex DottedQuadRegex();
 }

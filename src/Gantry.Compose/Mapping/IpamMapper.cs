@@ -12,10 +12,10 @@ internal static class IpamMapper
         "networks.*.ipam.config[]",
         new Dictionary<string, Action<IpamPoolDeclaration, YamlValue>>
         {
-            ["aux_addresses"] = static (d, v) => d.Rules = d.Rules with { Reserved = Reserved(d, v) },
-            ["gateway"] = static (d, v) => d.Rules = d.Rules with { Gateway = Address(d, v) },
-            ["ip_range"] = static (d, v) => d.Rules = d.Rules with { IpRange = Part(d, v) },
-            ["subnet"] = static (d, v) => d.Subnet = Range(v),
+            ["aux_addresses"] = static (d, v) => d.Rules = d.Rules with { Reserved = ReadReservedAddresses(d, v) },
+            ["gateway"] = static (d, v) => d.Rules = d.Rules with { Gateway = ReadAddress(d, v) },
+            ["ip_range"] = static (d, v) => d.Rules = d.Rules with { IpRange = ReadSubrange(d, v) },
+            ["subnet"] = static (d, v) => d.Subnet = ReadRange(v),
         });
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<NetworkSpec>> Table = new(
@@ -30,7 +30,7 @@ internal static class IpamMapper
     private static void ReadConfig(ImmutableRecordBuilder<NetworkSpec> network, YamlValue value)
     {
         var families = new HashSet<AddressFamily>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             var pool = new IpamPoolDeclaration();
             Config.Read(item, pool);
@@ -38,7 +38,7 @@ internal static class IpamMapper
             if (pool.Subnet is not { } subnet)
                 continue;
             if (!families.Add(subnet.BaseAddress.AddressFamily))
-                item.Error("unsupported_value", $"{value.Path} has more than one subnet of the same IP version; a network can have one IPv4 and one IPv6 subnet.", "Keep one of them.");
+                item.ReportError("unsupported_value", $"{value.Path} has more than one subnet of the same IP version; a network can have one IPv4 and one IPv6 subnet.", "Keep one of them.");
             else
                 network.Value = With(network.Value, subnet, IpamSpec.AreSame(pool.Rules, new IpamSpec()) ? null : pool.Rules);
         }
@@ -53,39 +53,39 @@ internal static class IpamMapper
         foreach (var (written, address) in pool.Inside)
         {
             if (pool.Subnet is null && item.Node is Reading.YamlNode.Mapping map && map["subnet"] is null or { IsNull: true })
-                written.Error("no_subnet", $"{written.Path} is {written.Shown}, but the network has no subnet.", "Add `subnet:`.");
+                written.ReportError("no_subnet", $"{written.Path} is {written.Shown}, but the network has no subnet.", "Add `subnet:`.");
             else if (pool.Subnet?.Contains(address) is false)
-                written.Error("bad_address", $"{written.Path} {written.Shown} is not in the subnet {pool.Subnet}.");
+                written.ReportError("bad_address", $"{written.Path} {written.Shown} is not in the subnet {pool.Subnet}.");
         }
     }
 
     private static void CheckDriver(YamlValue value)
     {
-        if (value.Word() is { } driver and not "default")
-            value.Error("unsupported_value", $"{value.Path} is {ComposeProblemCollector.Quote(driver)}, but Gantry assigns IP addresses itself and does not support IPAM drivers.", "Remove the driver, or set it to `default`.");
+        if (value.ReadNonEmptyString() is { } driver and not "default")
+            value.ReportError("unsupported_value", $"{value.Path} is {ComposeProblemCollector.Quote(driver)}, but Gantry assigns IP addresses itself and does not support IPAM drivers.", "Remove the driver, or set it to `default`.");
     }
 
-    private static IPNetwork? Range(YamlValue value)
+    private static IPNetwork? ReadRange(YamlValue value)
     {
-        if (value.Word() is not { } text)
+        if (value.ReadNonEmptyString() is not { } text)
             return null;
         if (IPNetwork.TryParse(text, out var network) && IpAddressParser.Parse(network.BaseAddress.ToString()) is not null && IpAddressParser.Parse(text[..text.IndexOf('/')]) is not null)
             return network;
-        value.Error("bad_subnet", $"{value.Path} must be an IP range in CIDR notation, but it is {value.Shown}.", "For example 10.20.0.0/24.");
+        value.ReportError("bad_subnet", $"{value.Path} must be an IP range in CIDR notation, but it is {value.Shown}.", "For example 10.20.0.0/24.");
         return null;
     }
 
-    private static string? Part(IpamPoolDeclaration pool, YamlValue value)
+    private static string? ReadSubrange(IpamPoolDeclaration pool, YamlValue value)
     {
-        if (Range(value) is not { } range)
+        if (ReadRange(value) is not { } range)
             return null;
         pool.Inside.Add((value, range.BaseAddress));
         return range.ToString();
     }
 
-    private static string? Address(IpamPoolDeclaration pool, YamlValue value)
+    private static string? ReadAddress(IpamPoolDeclaration pool, YamlValue value)
     {
-        if (value.Word() is not { } text)
+        if (value.ReadNonEmptyString() is not { } text)
             return null;
         if (IpAddressParser.Parse(text) is { } address)
         {
@@ -93,16 +93,16 @@ internal static class IpamMapper
             return address;
         }
 
-        value.Error("bad_address", $"{value.Path} {value.Shown} is not a valid IP address.", "For example 10.20.0.1.");
+        value.ReportError("bad_address", $"{value.Path} {value.Shown} is not a valid IP address.", "For example 10.20.0.1.");
         return null;
     }
 
-    private static SortedDictionary<string, string> Reserved(IpamPoolDeclaration pool, YamlValue value)
+    private static SortedDictionary<string, string> ReadReservedAddresses(IpamPoolDeclaration pool, YamlValue value)
     {
         var reserved = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (entry, member) in value.Members())
+        foreach (var (entry, member) in value.ReadMembers())
         {
-            if (Address(pool, member) is { } address)
+            if (ReadAddress(pool, member) is { } address)
                 reserved[entry.Key] = address;
         }
 

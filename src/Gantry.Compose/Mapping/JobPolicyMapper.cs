@@ -11,11 +11,11 @@ internal static class JobPolicyMapper
         "services.*.x-gantry.job",
         new Dictionary<string, Action<ComposeJobDeclaration, YamlValue>>
         {
-            ["backoff"] = static (d, v) => d.Backoff = v.Duration() is { } delay ? new ValueWithPosition<TimeSpan>(delay, v.Position) : null,
-            ["completions"] = static (d, v) => d.Completions = v.Int() is { } count ? new ValueWithPosition<int>(count, v.Position) : null,
-            ["deadline"] = static (d, v) => d.Policy = d.Policy with { Deadline = GantryExtensionMapper.Positive(v) },
-            ["parallelism"] = static (d, v) => d.Policy = d.Policy with { Parallelism = v.Int(least: 1) },
-            ["retries"] = static (d, v) => d.Retries = v.Int() is { } count ? new ValueWithPosition<int>(count, v.Position) : null,
+            ["backoff"] = static (d, v) => d.Backoff = v.ReadDuration() is { } delay ? new ValueWithPosition<TimeSpan>(delay, v.Position) : null,
+            ["completions"] = static (d, v) => d.Completions = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : null,
+            ["deadline"] = static (d, v) => d.Policy = d.Policy with { Deadline = GantryExtensionMapper.ReadPositiveDuration(v) },
+            ["parallelism"] = static (d, v) => d.Policy = d.Policy with { Parallelism = v.ReadInt(least: 1) },
+            ["retries"] = static (d, v) => d.Retries = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : null,
         });
 
     public static ComposeJobDeclaration Read(YamlValue value)
@@ -26,7 +26,7 @@ internal static class JobPolicyMapper
     }
 
     /// <summary>A service with a schedule or job settings is implicitly a job.</summary>
-    public static ServiceMode ModeOf(ServiceDeclaration service) => (service.Job is not null || service.Cron is not null, service.Mode) switch
+    public static ServiceMode ResolveMode(ServiceDeclaration service) => (service.Job is not null || service.Cron is not null, service.Mode) switch
     {
         (true, ServiceMode.Replicated) => ServiceMode.ReplicatedJob,
         (true, ServiceMode.Global) => ServiceMode.GlobalJob,
@@ -36,12 +36,12 @@ internal static class JobPolicyMapper
     /// <summary>
     /// A job restarts on failure by default. It cannot restart always, because it would never complete.
     /// </summary>
-    public static RestartPolicy RestartOf(ServiceDeclaration service)
+    public static RestartPolicy ResolveRestartPolicy(ServiceDeclaration service)
     {
         var policy = service.DeployRestart ?? service.Restart ?? new RestartPolicy(RestartCondition.OnFailure);
-        if (policy.Condition == RestartCondition.Any && WrittenCondition(service) is { } written)
+        if (policy.Condition == RestartCondition.Any && FindConditionPosition(service) is { } written)
         {
-            service.Scope.Log.Error(
+            service.Scope.Log.AddError(
                 written, "conflict", $"{service.Value.Path} is a job, but its restart policy also restarts it after it has succeeded.", "Use `on-failure` or `none`, or remove the restart policy.");
         }
 
@@ -52,16 +52,16 @@ internal static class JobPolicyMapper
     private static RestartPolicy With(RestartPolicy policy, ComposeJobDeclaration job, ServiceDeclaration service)
     {
         if (job.Retries is { } retries && retries.Value != (policy.Condition == RestartCondition.None ? 0 : policy.MaxAttempts ?? retries.Value))
-            Conflict(retries.At, "retries", "the number of attempts");
+            ReportConflict(retries.At, "retries", "the number of attempts");
         if (job.Backoff is { } backoff && policy.Delay > TimeSpan.Zero && policy.Delay != backoff.Value)
-            Conflict(backoff.At, "backoff", "the delay");
+            ReportConflict(backoff.At, "backoff", "the delay");
         return policy with { MaxAttempts = job.Retries?.Value ?? policy.MaxAttempts, Delay = job.Backoff?.Value ?? policy.Delay };
 
-        void Conflict(SourcePosition at, string key, string other) =>
-            service.Scope.Log.Error(at, "conflict", $"{service.Value.Path}.x-gantry.job.{key} conflicts with {other} of the service's restart policy.", "Keep one of them.");
+        void ReportConflict(SourcePosition at, string key, string other) =>
+            service.Scope.Log.AddError(at, "conflict", $"{service.Value.Path}.x-gantry.job.{key} conflicts with {other} of the service's restart policy.", "Keep one of them.");
     }
 
-    private static SourcePosition? WrittenCondition(ServiceDeclaration service)
+    private static SourcePosition? FindConditionPosition(ServiceDeclaration service)
     {
         var map = service.Value.Node as YamlNode.Mapping;
         return service.DeployRestart is null ? map?["restart"]?.Position

@@ -20,37 +20,37 @@ internal static class KernelTuningMapper
     }
 
     /// <summary>Parses a number of microseconds, or a duration.</summary>
-    public static long Micros(YamlValue value, long least = 0)
+    public static long ReadMicroseconds(YamlValue value, long least = 0)
     {
         if (value.Node is YamlNode.Scalar scalar && !NumberParser.TryInteger(scalar.Text, out _) && DurationParser.Parse(scalar.Text) is { } duration)
             return duration.Ticks / TimeSpan.TicksPerMicrosecond;
-        return value.Long(least) ?? 0;
+        return value.ReadLong(least) ?? 0;
     }
 
     /// <summary>Parses a size, or -1 for no limit.</summary>
-    public static long SwapBytes(YamlValue value) => value.Node is YamlNode.Scalar { Text: "-1" } ? -1 : value.Bytes() ?? 0;
+    public static long SwapBytes(YamlValue value) => value.Node is YamlNode.Scalar { Text: "-1" } ? -1 : value.ReadByteSize() ?? 0;
 
-    public static int? Swappiness(YamlValue value) => Within(value, 0, 100);
+    public static int? ReadSwappiness(YamlValue value) => ReadIntInRange(value, 0, 100);
 
-    public static int OomScoreAdj(YamlValue value) => Within(value, -1000, 1000) ?? 0;
+    public static int ReadOomScoreAdj(YamlValue value) => ReadIntInRange(value, -1000, 1000) ?? 0;
 
     /// <summary>Rejects values that the engine would reject later, when it creates the container.</summary>
     public static void Check(ServiceDeclaration service, ComputeResources limits)
     {
         var (path, cpu, memory) = (service.Value.Path, service.Container.Cpu, service.Container.Memory);
         if (limits.CpuNanos > 0 && cpu is { PeriodMicros: not 0 } or { QuotaMicros: not 0 })
-            service.Value.Error("conflict", $"{path} limits the CPU both with cpus and with cpu_quota or cpu_period.", "Keep one of them.");
+            service.Value.ReportError("conflict", $"{path} limits the CPU both with cpus and with cpu_quota or cpu_period.", "Keep one of them.");
         if (memory is { WithSwapBytes: > 0 } && limits.MemoryBytes == 0)
-            service.Value.Error("conflict", $"{path}.memswap_limit is the total of memory and swap, but there is no mem_limit.", "Add mem_limit.");
+            service.Value.ReportError("conflict", $"{path}.memswap_limit is the total of memory and swap, but there is no mem_limit.", "Add mem_limit.");
         else if (memory is { WithSwapBytes: > 0 } && memory.WithSwapBytes < limits.MemoryBytes)
-            service.Value.Error("conflict", $"{path}.memswap_limit is the total of memory and swap, so it cannot be less than mem_limit.", "Increase memswap_limit, or remove it.");
+            service.Value.ReportError("conflict", $"{path}.memswap_limit is the total of memory and swap, so it cannot be less than mem_limit.", "Increase memswap_limit, or remove it.");
     }
 
-    private static int? Within(YamlValue value, int least, int most)
+    private static int? ReadIntInRange(YamlValue value, int least, int most)
     {
         if (value.Node is YamlNode.Scalar scalar && NumberParser.TryInteger(scalar.Text, out var number) && number >= least && number <= most)
             return (int)number;
-        value.Error("bad_number", $"{value.Path} must be a whole number from {least} to {most}, but it is {value.Shown}.");
+        value.ReportError("bad_number", $"{value.Path} must be a whole number from {least} to {most}, but it is {value.Shown}.");
         return null;
     }
 }

@@ -10,7 +10,7 @@ internal static class LabelMapper
 
     public static IReadOnlyDictionary<string, string> Read(YamlValue value)
     {
-        var labels = value.Texts();
+        var labels = value.ReadStringMap();
         CheckNotReserved(value, labels.Keys);
         return labels;
     }
@@ -21,18 +21,18 @@ internal static class LabelMapper
     /// </summary>
     public static void ReadFiles(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (item.Word() is not { } path)
+            if (item.ReadNonEmptyString() is not { } path)
                 continue;
             if (service.Scope.Bundle.Find(path) is not { } file)
             {
-                item.Error("file_missing", $"Label file {ComposeProblemCollector.Quote(path)} not found.", "Create the file, or correct the path.");
+                item.ReportError("file_missing", $"Label file {ComposeProblemCollector.Quote(path)} not found.", "Create the file, or correct the path.");
                 continue;
             }
 
             var parsed = DotenvParser.Parse(file.Path, file.Content, service.FileLabels.GetValueOrDefault);
-            item.Log.Errors(parsed.Problems);
+            item.Log.AddErrors(parsed.Problems);
             CheckNotReserved(item, parsed.Values.Keys);
             foreach (var (name, text) in parsed.Values)
                 service.FileLabels[name] = text;
@@ -42,6 +42,6 @@ internal static class LabelMapper
     private static void CheckNotReserved(YamlValue value, IEnumerable<string> names)
     {
         foreach (var label in names.Where(l => l.StartsWith(Reserved, StringComparison.Ordinal)))
-            value.Error("reserved_label", $"{value.Path} sets {ComposeProblemCollector.Quote(label)}, but labels starting with {Reserved} are reserved for Gantry.", "Use another name.");
+            value.ReportError("reserved_label", $"{value.Path} sets {ComposeProblemCollector.Quote(label)}, but labels starting with {Reserved} are reserved for Gantry.", "Use another name.");
     }
 }

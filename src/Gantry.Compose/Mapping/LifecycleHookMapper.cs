@@ -7,16 +7,16 @@ namespace Gantry.Compose.Mapping;
 /// <summary>The entries of <c>post_start</c> and <c>pre_stop</c>.</summary>
 internal static class LifecycleHookMapper
 {
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> PostStart = TableOf("services.*.post_start[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> PostStart = CreateTable("services.*.post_start[]");
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> PreStop = TableOf("services.*.pre_stop[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> PreStop = CreateTable("services.*.pre_stop[]");
 
-    public static IReadOnlyList<LifecycleHook> Read(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> table) => [.. value.Items().Select(item =>
+    public static IReadOnlyList<LifecycleHook> Read(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> table) => [.. value.ReadItems().Select(item =>
     {
         var draft = new ImmutableRecordBuilder<LifecycleHook>(new LifecycleHook([]));
         table.Read(item, draft);
         if (draft.Value.Command.Count == 0)
-            item.Error("bad_command", $"{item.Path} needs a command.", "Add `command:` with the command to run in the container.");
+            item.ReportError("bad_command", $"{item.Path} needs a command.", "Add `command:` with the command to run in the container.");
         return draft.Value;
     })];
 
@@ -25,16 +25,16 @@ internal static class LifecycleHookMapper
     public static Dictionary<string, Action<T, YamlValue>> GetKeys<T>(Action<T, Func<LifecycleHook, LifecycleHook>> apply) => new()
     {
         ["command"] = (d, v) => apply(d, hook => hook with { Command = GantryExtensionMapper.ReadCommand(v) }),
-        ["environment"] = (d, v) => apply(d, hook => hook with { Environment = Variables(v) }),
-        ["privileged"] = (d, v) => apply(d, hook => hook with { Privileged = v.Bool() ?? false }),
-        ["user"] = (d, v) => apply(d, hook => hook with { User = v.WordIfAny() }),
-        ["working_dir"] = (d, v) => apply(d, hook => hook with { WorkingDir = v.WordIfAny() }),
+        ["environment"] = (d, v) => apply(d, hook => hook with { Environment = ReadVariables(v) }),
+        ["privileged"] = (d, v) => apply(d, hook => hook with { Privileged = v.ReadBool() ?? false }),
+        ["user"] = (d, v) => apply(d, hook => hook with { User = v.ReadOptionalString() }),
+        ["working_dir"] = (d, v) => apply(d, hook => hook with { WorkingDir = v.ReadOptionalString() }),
     };
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> TableOf(string place) =>
+    private static ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> CreateTable(string place) =>
         new(place, GetKeys<ImmutableRecordBuilder<LifecycleHook>>(static (d, change) => d.Value = change(d.Value)));
 
-    private static IReadOnlyDictionary<string, string> Variables(YamlValue value) => value.Node is YamlNode.Sequence
-        ? value.Items().Select(i => i.Text()).OfType<string>().Select(t => t.Split('=', 2)).GroupBy(p => p[0]).ToDictionary(g => g.Key, g => g.Last() is [_, var text] ? text : "")
-        : value.Texts();
+    private static IReadOnlyDictionary<string, string> ReadVariables(YamlValue value) => value.Node is YamlNode.Sequence
+        ? value.ReadItems().Select(i => i.ReadString()).OfType<string>().Select(t => t.Split('=', 2)).GroupBy(p => p[0]).ToDictionary(g => g.Key, g => g.Last() is [_, var text] ? text : "")
+        : value.ReadStringMap();
 }

@@ -21,8 +21,8 @@ internal sealed class LinkAliasValidator(IReadOnlyList<ServiceSpec> services, Co
 
         foreach (var service in services)
         {
-            foreach (var network in NetworksOf(service))
-                _meanings.TryAdd((network, Key(service.Name)), (service.Name, "is a service with this name"));
+            foreach (var network in GetNetworks(service))
+                _meanings.TryAdd((network, NormalizeName(service.Name)), (service.Name, "is a service with this name"));
         }
 
         foreach (var service in linking)
@@ -37,16 +37,16 @@ internal sealed class LinkAliasValidator(IReadOnlyList<ServiceSpec> services, Co
 
     private void Check(ServiceSpec service, ServiceSpec target, ServiceLink link, Reading.SourcePosition at)
     {
-        var shared = NetworksOf(service).Intersect(NetworksOf(target)).ToList();
+        var shared = GetNetworks(service).Intersect(GetNetworks(target)).ToList();
         if (shared.Count == 0)
             log.Warn(at, "no_effect", $"services.{service.Name} links to {ComposeProblemCollector.Quote(link.Service)}, but they have no common network, so it cannot be reached.", "Add both services to the same network.");
         foreach (var network in shared)
         {
-            var key = (network, Key(link.Alias));
+            var key = (network, NormalizeName(link.Alias));
             if (_meanings.TryAdd(key, (target.Name, "another service links to by this name")) || _meanings[key].Service == target.Name)
                 continue;
             var (other, reason) = _meanings[key];
-            log.Error(
+            log.AddError(
                 at,
                 "conflict",
                 $"services.{service.Name} links to {ComposeProblemCollector.Quote(target.Name)} as {ComposeProblemCollector.Quote(link.Alias)}, but on network {network} this name already refers to {ComposeProblemCollector.Quote(other)}, which {reason}.",
@@ -55,8 +55,8 @@ internal sealed class LinkAliasValidator(IReadOnlyList<ServiceSpec> services, Co
         }
     }
 
-    private static IEnumerable<string> NetworksOf(ServiceSpec service) => service.Container.Networks.Select(n => n.Network);
+    private static IEnumerable<string> GetNetworks(ServiceSpec service) => service.Container.Networks.Select(n => n.Network);
 
     // As in DNS, names are case-insensitive.
-    private static string Key(string name) => name.ToLowerInvariant();
+    private static string NormalizeName(string name) => name.ToLowerInvariant();
 }

@@ -20,11 +20,11 @@ internal static class LinuxNamespaceMapper
     /// <returns>Null for an empty text, and, with a problem, for an unknown choice.</returns>
     public static string? Read(YamlValue value, params string[] choices)
     {
-        if (value.WordIfAny() is not { } text)
+        if (value.ReadOptionalString() is not { } text)
             return null;
         if (choices.Contains(text))
             return text;
-        value.Error("bad_choice", $"{value.Path} must be {string.Join(" or ", choices)}, but it is {value.Shown}.");
+        value.ReportError("bad_choice", $"{value.Path} must be {string.Join(" or ", choices)}, but it is {value.Shown}.");
         return null;
     }
 
@@ -34,7 +34,7 @@ internal static class LinuxNamespaceMapper
     /// </summary>
     public static string? ReadHostOrDefault(YamlValue value)
     {
-        var text = value.WordIfAny();
+        var text = value.ReadOptionalString();
         if (text is not (null or "host" or "private"))
             value.Log.Warn(value.Position, "no_effect", $"{value.Path} is {value.Shown}, which has no effect: Docker only supports `host` here, and ignores any other value.", "Remove it, or write `host`.");
         return text;
@@ -68,7 +68,7 @@ internal static class LinuxNamespaceMapper
         if (value.Node is not YamlNode.Scalar { Text: var text } || text is "host" or "none" or "bridge" or "" || IsOther(text))
             Change(service, n => n with { Network = ReadShared(service, value, "host", "none", "bridge") });
         else
-            value.Error("unsupported_value", $"{value.Path} is {value.Shown}, but must be host, none or bridge.", "To connect the service to other networks, use `networks:`.");
+            value.ReportError("unsupported_value", $"{value.Path} is {value.Shown}, but must be host, none or bridge.", "To connect the service to other networks, use `networks:`.");
         service.NetworkMode = value;
     }
 

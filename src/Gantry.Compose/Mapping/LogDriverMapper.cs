@@ -17,8 +17,8 @@ internal static class LogDriverMapper
         "services.*.logging",
         new Dictionary<string, Action<ImmutableRecordBuilder<LogDriverConfig>, YamlValue>>
         {
-            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.Word() ?? d.Value.Driver },
-            ["options"] = static (d, v) => d.Value = d.Value with { Options = v.Texts() },
+            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.ReadNonEmptyString() ?? d.Value.Driver },
+            ["options"] = static (d, v) => d.Value = d.Value with { Options = v.ReadStringMap() },
         });
 
     public static LogDriverConfig Read(YamlValue value)

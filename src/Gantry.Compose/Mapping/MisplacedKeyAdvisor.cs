@@ -19,21 +19,21 @@ internal static class MisplacedKeyAdvisor
     /// <param name="place">The place of the mapping, as in <see cref="ComposeKeyTable{T}.Place"/>.</param>
     /// <param name="near">The keys that are valid there.</param>
     /// <returns>A sentence; null if there is no similar key.</returns>
-    public static string? For(string key, YamlNode value, string place, IEnumerable<string> near)
+    public static string? Suggest(string key, YamlNode value, string place, IEnumerable<string> near)
     {
         if (place.Length == 0 && value is YamlNode.Mapping service && (service.Find("image") ?? service.Find("build")) is not null)
             return "This looks like a service: indent it under `services:`.";
         if (place == "services.*" && Old.TryGetValue(key, out var today))
             return today;
-        return SpellingAdvisor.Nearest(key, near) is { } meant && Distance(meant, key) ? $"Did you mean `{meant}`?" : Elsewhere(key, place) ?? Misspelt(key, near);
+        return SpellingAdvisor.FindNearest(key, near) is { } meant && IsLikelyTypo(meant, key) ? $"Did you mean `{meant}`?" : SuggestOtherSection(key, place) ?? SuggestSpelling(key, near);
     }
 
-    private static string? Misspelt(string key, IEnumerable<string> near) => SpellingAdvisor.Nearest(key, near) is { } meant ? $"Did you mean `{meant}`?" : null;
+    private static string? SuggestSpelling(string key, IEnumerable<string> near) => SpellingAdvisor.FindNearest(key, near) is { } meant ? $"Did you mean `{meant}`?" : null;
 
     // A key with one letter more or less is a typing mistake, even if the same key exists elsewhere.
-    private static bool Distance(string meant, string key) => Math.Abs(meant.Length - key.Length) <= 1 && meant[0] == key[0];
+    private static bool IsLikelyTypo(string meant, string key) => Math.Abs(meant.Length - key.Length) <= 1 && meant[0] == key[0];
 
-    private static string? Elsewhere(string key, string place)
+    private static string? SuggestOtherSection(string key, string place)
     {
         var owner = SupportedComposeKeys.Tables
             .Where(t => t.Keys.Contains(key) && (IsBelow(t.Place, place) || IsBelow(place, t.Place)))
@@ -43,14 +43,14 @@ internal static class MisplacedKeyAdvisor
         if (owner is null)
             return null;
         return IsBelow(owner.Place, place)
-            ? $"`{key}` belongs under {Shown(owner.Place[place.Length..].TrimStart('.'))}."
-            : owner.Place == "services.*" ? $"`{key}` belongs directly under the service; indent it less." : $"`{key}` belongs under {Shown(owner.Place)}; indent it less.";
+            ? $"`{key}` belongs under {DescribeSection(owner.Place[place.Length..].TrimStart('.'))}."
+            : owner.Place == "services.*" ? $"`{key}` belongs directly under the service; indent it less." : $"`{key}` belongs under {DescribeSection(owner.Place)}; indent it less.";
     }
 
     private static bool IsBelow(string place, string above) =>
         above.Length == 0 ? place is "services.*" : place.Length > above.Length && place.StartsWith(above, StringComparison.Ordinal) && place[above.Length] is '.' or '[';
 
-    private static string Shown(string place) => place switch
+    private static string DescribeSection(string place) => place switch
     {
         "services.*" => "a service",
         _ when place.EndsWith(".*", StringComparison.Ordinal) => $"an entry of `{place[..^2].Replace(".*", "", StringComparison.Ordinal)}`",

@@ -24,7 +24,7 @@ internal static class MountMapper
         "services.*.volumes[].bind",
         new Dictionary<string, Action<MountDeclaration, YamlValue>>
         {
-            ["create_host_path"] = static (m, v) => m.CreateHostPath = v.Bool() ?? true,
+            ["create_host_path"] = static (m, v) => m.CreateHostPath = v.ReadBool() ?? true,
             ["propagation"] = static (m, v) => m.Propagation = v.TryChoice(Propagations, out var propagation) ? propagation : null,
             ["recursive"] = static (m, v) => m.Recursive = v.TryChoice(Recursions, out var recursive) ? recursive : null,
             ["selinux"] = static (m, v) => m.SeLinux = v.TryChoice(SeLinuxes, out var label) ? label : null,
@@ -35,7 +35,7 @@ internal static class MountMapper
         new Dictionary<string, Action<MountDeclaration, YamlValue>>
         {
             ["labels"] = static (m, v) => m.Labels = v,
-            ["nocopy"] = static (m, v) => m.NoCopy = v.Bool() ?? false,
+            ["nocopy"] = static (m, v) => m.NoCopy = v.ReadBool() ?? false,
             ["subpath"] = static (m, v) => m.Subpath = ReadSubpath(v),
         });
 
@@ -58,9 +58,9 @@ internal static class MountMapper
             ["bind"] = static (m, v) => ReadSection(m, v, Bind),
             ["consistency"] = static (_, v) => v.Log.Warn(v.Position, "no_effect", $"{v.Path} has no effect: it only applies to file sharing in Docker Desktop.", "Remove it."),
             ["image"] = static (m, v) => ReadSection(m, v, Image),
-            ["read_only"] = static (m, v) => m.ReadOnly = v.Bool() ?? false,
-            ["source"] = static (m, v) => m.Source = v.Word(),
-            ["target"] = static (m, v) => m.Target = v.Word(),
+            ["read_only"] = static (m, v) => m.ReadOnly = v.ReadBool() ?? false,
+            ["source"] = static (m, v) => m.Source = v.ReadNonEmptyString(),
+            ["target"] = static (m, v) => m.Target = v.ReadNonEmptyString(),
             ["tmpfs"] = static (m, v) => ReadSection(m, v, Tmpfs),
             ["type"] = static (m, v) => m.Type = ReadType(v),
             ["volume"] = static (m, v) => ReadSection(m, v, Volume),
@@ -68,7 +68,7 @@ internal static class MountMapper
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             var draft = new MountDeclaration();
             Table.Read(item, draft);
@@ -80,10 +80,10 @@ internal static class MountMapper
     /// <summary>Reads <c>use_api_socket</c>. As a bind mount, the socket needs the role operator.</summary>
     public static void ReadApiSocket(ServiceDeclaration service, YamlValue value)
     {
-        if (value.Bool() is not true)
+        if (value.ReadBool() is not true)
             return;
         service.ApiSocket = new Mount(MountType.Bind, EngineSocket, EngineSocket) { CreateHostPath = false };
-        value.Log.Note(
+        value.Log.AddNotice(
             value.Position,
             "api_socket",
             $"{value.Path} mounts the Docker socket of the node. Unlike Compose, Gantry does not copy your registry passwords into the container.",
@@ -93,13 +93,13 @@ internal static class MountMapper
     /// <summary><c>PATH[:size=64m,mode=1777,…]</c></summary>
     public static void ReadTmpfs(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (item.Word() is not { } text)
+            if (item.ReadNonEmptyString() is not { } text)
                 continue;
             var colon = text.IndexOf(':');
-            if (ContainerPath(item, colon < 0 ? text : text[..colon]) is { } target)
-                service.Mounts.Add((TmpfsMount(item, target, colon < 0 ? "" : text[(colon + 1)..]), item.Position));
+            if (ReadContainerPath(item, colon < 0 ? text : text[..colon]) is { } target)
+                service.Mounts.Add((CreateTmpfsMount(item, target, colon < 0 ? "" : text[(colon + 1)..]), item.Position));
         }
     }
 
@@ -113,23 +113,23 @@ internal static class MountMapper
     private static long ReadSize(YamlValue value)
     {
         if (value.Node is not YamlNode.Scalar { Kind: ScalarKind.Float })
-            return value.Bytes() ?? 0;
-        value.Error("bad_size", $"{value.Path} must be a whole number of bytes, or a size with a unit, but it is {value.Shown}.", "For example 512m or 2gb.");
+            return value.ReadByteSize() ?? 0;
+        value.ReportError("bad_size", $"{value.Path} must be a whole number of bytes, or a size with a unit, but it is {value.Shown}.", "For example 512m or 2gb.");
         return 0;
     }
 
     private static string? ReadSubpath(YamlValue value)
     {
-        var path = value.WordIfAny();
+        var path = value.ReadOptionalString();
         if (path?.Split('/').Contains("..") is true)
-            value.Error("bad_volume", $"{value.Path} must not contain `..`, but it is {value.Shown}.", "Use a path inside the volume or image.");
+            value.ReportError("bad_volume", $"{value.Path} must not contain `..`, but it is {value.Shown}.", "Use a path inside the volume or image.");
         return path;
     }
 
     private static string? ReadType(YamlValue value)
     {
         if (value.Node is YamlNode.Scalar { Text: "npipe" or "cluster" })
-            value.Error("unsupported_value", $"{value.Path} is {value.Shown}: this type is only available on Windows (npipe) or in Swarm (cluster).", "Use volume, bind, tmpfs or image.");
+            value.ReportError("unsupported_value", $"{value.Path} is {value.Shown}: this type is only available on Windows (npipe) or in Swarm (cluster).", "Use volume, bind, tmpfs or image.");
         else if (value.TryChoice(Types, out var type))
             return type;
         return null;
@@ -144,13 +144,13 @@ internal static class MountMapper
         if (value.Node is YamlNode.Scalar { Kind: ScalarKind.Integer, Text: [>= '1' and <= '9', ..] tens } && NumberParser.TryInteger(tens, out var bits) && bits <= NumberParser.MostMode)
         {
             if (NumberParser.TryMode(tens, out _))
-                value.Log.Warn(value.Position, "decimal_mode", $"{value.Path}: YAML reads {tens} as a decimal number, which results in the file mode {NumberParser.ModeText((int)bits)}.", $"Write 0{tens} if you mean {tens} as an octal file mode.");
+                value.Log.Warn(value.Position, "decimal_mode", $"{value.Path}: YAML reads {tens} as a decimal number, which results in the file mode {NumberParser.FormatMode((int)bits)}.", $"Write 0{tens} if you mean {tens} as an octal file mode.");
             return (int)bits;
         }
 
         if (value.Node is YamlNode.Scalar scalar && NumberParser.TryMode(scalar.Text, out var mode))
             return mode;
-        value.Error("bad_mode", $"{value.Path} must be an octal file mode, but it is {value.Shown}.", "For example 01777.");
+        value.ReportError("bad_mode", $"{value.Path} must be an octal file mode, but it is {value.Shown}.", "For example 01777.");
         return 0;
     }
 
@@ -159,10 +159,10 @@ internal static class MountMapper
         foreach (var key in new[] { "type", "target" })
         {
             if (map[key] is null or { IsNull: true })
-                item.Error("bad_volume", $"{item.Path} has no {key}.");
+                item.ReportError("bad_volume", $"{item.Path} has no {key}.");
         }
 
-        if (draft.Type is null || draft.Target is null || ContainerPath(item, draft.Target) is not { } target)
+        if (draft.Type is null || draft.Target is null || ReadContainerPath(item, draft.Target) is not { } target)
             return null;
 
         foreach (var section in draft.Sections)
@@ -171,23 +171,23 @@ internal static class MountMapper
             if ((draft.Type, owner) is ("volume", "bind"))
                 CheckBindOfVolume(section, draft.Source);
             else if (owner != draft.Type)
-                section.Error("no_effect", $"{section.Path} has no effect on a mount of type {draft.Type}.", "Remove it, or change the type.");
+                section.ReportError("no_effect", $"{section.Path} has no effect on a mount of type {draft.Type}.", "Remove it, or change the type.");
         }
 
         return draft.Type switch
         {
             "bind" => BindMount(scope, item, draft, target),
-            "tmpfs" => TmpfsMount(item, draft, target),
+            "tmpfs" => CreateTmpfsMount(item, draft, target),
             "image" => MapImageMount(item, draft, target),
-            _ => VolumeMount(scope, item, draft, target),
+            _ => CreateVolumeMount(scope, item, draft, target),
         };
     }
 
     private static Mount? MapImageMount(YamlValue item, MountDeclaration draft, string target)
     {
         if (draft.Source is null)
-            item.Error("bad_volume", $"{item.Path} is an image mount without a source.", "Add `source:` with the name of the image.");
-        else if (ContainerSettingParser.Image(item.Members().First(member => member.Entry.Key == "source").Value) is { } image)
+            item.ReportError("bad_volume", $"{item.Path} is an image mount without a source.", "Add `source:` with the name of the image.");
+        else if (ContainerSettingParser.ParseImage(item.ReadMembers().First(member => member.Entry.Key == "source").Value) is { } image)
             return new Mount(MountType.Image, image, target, draft.ReadOnly) { Subpath = draft.Subpath };
         return null;
     }
@@ -195,35 +195,35 @@ internal static class MountMapper
     // The short form of a named volume may have an SELinux label, which arrives as a member of `bind`.
     private static void CheckBindOfVolume(YamlValue section, string? source)
     {
-        foreach (var (entry, value) in GivenIn(section))
+        foreach (var (entry, value) in GetSpecifiedMembers(section))
         {
             if (entry.Key is not "selinux")
-                value.Error("no_effect", $"{value.Path} has no effect on a mount of type volume.", "Remove it, or change the type.");
+                value.ReportError("no_effect", $"{value.Path} has no effect on a mount of type volume.", "Remove it, or change the type.");
             else if (source is null)
-                value.Error("no_effect", $"{value.Path} has no effect: Docker does not set SELinux labels on anonymous volumes.", "Add `source:` with a volume name, or remove the label.");
+                value.ReportError("no_effect", $"{value.Path} has no effect: Docker does not set SELinux labels on anonymous volumes.", "Add `source:` with a volume name, or remove the label.");
         }
     }
 
-    private static IEnumerable<(YamlMappingEntry Entry, YamlValue Value)> GivenIn(YamlValue section) =>
-        section.Node is YamlNode.Mapping ? section.Members().Where(m => !m.Entry.Value.IsNull) : [];
+    private static IEnumerable<(YamlMappingEntry Entry, YamlValue Value)> GetSpecifiedMembers(YamlValue section) =>
+        section.Node is YamlNode.Mapping ? section.ReadMembers().Where(m => !m.Entry.Value.IsNull) : [];
 
     private static Mount? BindMount(DeclaredStackResources scope, YamlValue item, MountDeclaration draft, string target)
     {
         if (draft.Source is not { } source)
         {
-            item.Error("bad_volume", $"{item.Path} is a bind mount without a source.", "Add `source:` with the path on the host.");
+            item.ReportError("bad_volume", $"{item.Path} is a bind mount without a source.", "Add `source:` with the path on the host.");
             return null;
         }
 
         if (draft is { SeLinux: not null, CreateHostPath: false })
         {
             // The engine accepts a label only in the short form, which also creates a missing path.
-            var label = draft.Sections.SelectMany(GivenIn).First(m => m.Entry.Key is "selinux").Value;
-            label.Error("no_effect", $"{label.Path} cannot be used with `create_host_path: false`, because Docker always creates a missing host path when it sets an SELinux label.", "Remove one of them.");
+            var label = draft.Sections.SelectMany(GetSpecifiedMembers).First(m => m.Entry.Key is "selinux").Value;
+            label.ReportError("no_effect", $"{label.Path} cannot be used with `create_host_path: false`, because Docker always creates a missing host path when it sets an SELinux label.", "Remove one of them.");
         }
 
         if (draft is { SeLinux: not null, Recursive: not null })
-            item.Error("conflict", $"{item.Path} has both bind.selinux and bind.recursive, but Docker supports only one of them per mount.", "Remove one of them.");
+            item.ReportError("conflict", $"{item.Path} has both bind.selinux and bind.recursive, but Docker supports only one of them per mount.", "Remove one of them.");
 
         SwarmTemplateValidator.Check(source, item);
         var path = source.Contains('\\') ? null : PathNormalizer.Resolve(source, scope.Bundle.ProjectDirectory, scope.Bundle.Variables.GetValueOrDefault("HOME"));
@@ -231,16 +231,16 @@ internal static class MountMapper
             return new Mount(MountType.Bind, path, target, draft.ReadOnly) { CreateHostPath = draft.CreateHostPath, Propagation = draft.Propagation, SeLinux = draft.SeLinux, Recursive = draft.Recursive };
 
         var reason = source.Contains('\\') ? "it is a Windows path" : source.StartsWith('~') ? "HOME is not set" : "the project directory is unknown";
-        item.Error("bad_volume", $"{item.Path}: cannot resolve {ComposeProblemCollector.Quote(source)}: {reason}.", "Use an absolute path.");
+        item.ReportError("bad_volume", $"{item.Path}: cannot resolve {ComposeProblemCollector.Quote(source)}: {reason}.", "Use an absolute path.");
         return null;
     }
 
-    private static Mount? VolumeMount(DeclaredStackResources scope, YamlValue item, MountDeclaration draft, string target)
+    private static Mount? CreateVolumeMount(DeclaredStackResources scope, YamlValue item, MountDeclaration draft, string target)
     {
         var mount = new Mount(MountType.Volume, null, target, draft.ReadOnly) { NoCopy = draft.NoCopy, Propagation = draft.Propagation, SeLinux = draft.SeLinux, Subpath = draft.Subpath };
         if (draft.Source is not { } key)
         {
-            item.Log.Note(
+            item.Log.AddNotice(
                 item.Position,
                 "anonymous_volume",
                 $"{item.Path} is an anonymous volume: each replica gets its own, and stays on the node that has it. For jobs and in temporary folders, every task starts with an empty one.",
@@ -251,29 +251,29 @@ internal static class MountMapper
         if (draft.Labels is { } unused)
             unused.Log.Warn(unused.Position, "no_effect", $"{unused.Path} has no effect on a named volume.", "Set `labels:` on the volume under the top-level `volumes:`.");
         if (draft is { SeLinux: not null, Subpath: not null })
-            item.Error("conflict", $"{item.Path} has both volume.subpath and an SELinux label, but Docker supports only one of them per mount.", "Remove one of them.");
-        if (SwarmTemplateValidator.Refuse(key, item))
+            item.ReportError("conflict", $"{item.Path} has both volume.subpath and an SELinux label, but Docker supports only one of them per mount.", "Remove one of them.");
+        if (SwarmTemplateValidator.RejectTemplate(key, item))
             return null;
         if (scope.Volumes.TryGetValue(key, out var volume))
             return mount with { Source = volume.Name };
 
-        var near = SpellingAdvisor.Nearest(key, scope.Volumes.Keys);
-        item.Error(
+        var near = SpellingAdvisor.FindNearest(key, scope.Volumes.Keys);
+        item.ReportError(
             "undefined_volume",
             $"{item.Path} refers to the volume {ComposeProblemCollector.Quote(key)}, which is not declared.",
             near is not null ? $"Did you mean `{near}`?" : key.Contains('/') ? $"For a path on the host, use ./{key}." : $"Declare it at the top level: `volumes: {{{key}: }}`.");
         return null;
     }
 
-    private static Mount? TmpfsMount(YamlValue item, MountDeclaration draft, string target)
+    private static Mount? CreateTmpfsMount(YamlValue item, MountDeclaration draft, string target)
     {
         if (draft.Source is null)
             return new Mount(MountType.Tmpfs, null, target, draft.ReadOnly) { SizeBytes = draft.SizeBytes, Mode = draft.Mode };
-        item.Error("no_effect", $"{item.Path} is a tmpfs mount, so its source has no effect.", "Remove `source:`.");
+        item.ReportError("no_effect", $"{item.Path} is a tmpfs mount, so its source has no effect.", "Remove `source:`.");
         return null;
     }
 
-    private static Mount TmpfsMount(YamlValue item, string target, string options)
+    private static Mount CreateTmpfsMount(YamlValue item, string target, string options)
     {
         var mount = new Mount(MountType.Tmpfs, null, target);
         var others = new List<string>();
@@ -284,7 +284,7 @@ internal static class MountMapper
             if (option.StartsWith("size=", StringComparison.Ordinal) && ByteSizeParser.Parse(option["size=".Length..]) is > 0 and var size)
                 mount = mount with { SizeBytes = size };
             else if (option.StartsWith("mode=", StringComparison.Ordinal) && !NumberParser.TryMode(option["mode=".Length..], out mode))
-                item.Error("bad_mode", $"{item.Path} has a mode that is not octal: {ComposeProblemCollector.Quote(option)}.", "For example mode=1777.");
+                item.ReportError("bad_mode", $"{item.Path} has a mode that is not octal: {ComposeProblemCollector.Quote(option)}.", "For example mode=1777.");
             else if (mode > 0)
                 mount = mount with { Mode = mode };
             else
@@ -294,15 +294,15 @@ internal static class MountMapper
         return others.Count == 0 ? mount : mount with { TmpfsOptions = string.Join(',', others) };
     }
 
-    private static string? ContainerPath(YamlValue item, string path)
+    private static string? ReadContainerPath(YamlValue item, string path)
     {
         var cleaned = PathNormalizer.Clean(path);
         if (path.StartsWith('/') && cleaned.Length > 1)
             return cleaned;
         if (path.StartsWith('/'))
-            item.Error("bad_volume", $"{item.Path} cannot be mounted at the root directory of the container.", "Use a directory such as /data.");
+            item.ReportError("bad_volume", $"{item.Path} cannot be mounted at the root directory of the container.", "Use a directory such as /data.");
         else
-            item.Error("bad_volume", $"{item.Path}: the container path must be absolute, but it is {ComposeProblemCollector.Quote(path)}.", path.Contains('=', StringComparison.Ordinal) ? "In an inline list, quote strings that contain a comma." : $"Start it with a slash: /{path.TrimStart('.', '/')}");
+            item.ReportError("bad_volume", $"{item.Path}: the container path must be absolute, but it is {ComposeProblemCollector.Quote(path)}.", path.Contains('=', StringComparison.Ordinal) ? "In an inline list, quote strings that contain a comma." : $"Start it with a slash: /{path.TrimStart('.', '/')}");
         return null;
     }
 }

@@ -10,21 +10,21 @@ internal static class NetworkAttachmentMapper
         "services.*.networks.*",
         new Dictionary<string, Action<ImmutableRecordBuilder<NetworkAttachment>, YamlValue>>
         {
-            ["aliases"] = static (d, v) => d.Value = d.Value with { Aliases = v.Words() },
-            ["driver_opts"] = static (d, v) => d.Value = d.Value with { DriverOptions = v.Texts() },
-            ["gw_priority"] = static (d, v) => d.Value = d.Value with { GatewayPriority = v.Int(least: int.MinValue) },
+            ["aliases"] = static (d, v) => d.Value = d.Value with { Aliases = v.ReadStringList() },
+            ["driver_opts"] = static (d, v) => d.Value = d.Value with { DriverOptions = v.ReadStringMap() },
+            ["gw_priority"] = static (d, v) => d.Value = d.Value with { GatewayPriority = v.ReadInt(least: int.MinValue) },
             ["interface_name"] = static (d, v) => d.Value = d.Value with { InterfaceName = ReadInterfaceName(v) },
-            ["ipv4_address"] = static (d, v) => d.Value = d.Value with { Ipv4Address = Address(v) },
-            ["ipv6_address"] = static (d, v) => d.Value = d.Value with { Ipv6Address = Address6(v) },
-            ["link_local_ips"] = static (d, v) => d.Value = d.Value with { LinkLocalIps = NetworkSettingsMapper.Addresses(v, "For example 169.254.8.7.") },
-            ["mac_address"] = static (d, v) => d.Value = d.Value with { MacAddress = NetworkSettingsMapper.MacAddress(v) },
-            ["priority"] = static (d, v) => d.Value = d.Value with { Priority = v.Int(least: int.MinValue) ?? 0 },
+            ["ipv4_address"] = static (d, v) => d.Value = d.Value with { Ipv4Address = ReadAddress(v) },
+            ["ipv6_address"] = static (d, v) => d.Value = d.Value with { Ipv6Address = ReadIpv6Address(v) },
+            ["link_local_ips"] = static (d, v) => d.Value = d.Value with { LinkLocalIps = NetworkSettingsMapper.ReadAddresses(v, "For example 169.254.8.7.") },
+            ["mac_address"] = static (d, v) => d.Value = d.Value with { MacAddress = NetworkSettingsMapper.ReadMacAddress(v) },
+            ["priority"] = static (d, v) => d.Value = d.Value with { Priority = v.ReadInt(least: int.MinValue) ?? 0 },
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
         service.Networks = [];
-        foreach (var (entry, member) in value.Members())
+        foreach (var (entry, member) in value.ReadMembers())
         {
             var draft = new ImmutableRecordBuilder<NetworkAttachment>(new NetworkAttachment(entry.Key, []));
             Table.Read(member, draft);
@@ -35,27 +35,27 @@ internal static class NetworkAttachmentMapper
     // source: Linux net/core/dev.c, dev_valid_name
     private static string? ReadInterfaceName(YamlValue value)
     {
-        var name = value.WordIfAny();
+        var name = value.ReadOptionalString();
         if (name is not null && (name.Length > 15 || name is "." or ".." or "lo" || name.Any(c => c is <= ' ' or > '~' or '/' or ':')))
-            value.Error("bad_name", $"{value.Path} {value.Shown} is not a valid name for a network interface.", "Use up to 15 letters and digits, for example eth1.");
+            value.ReportError("bad_name", $"{value.Path} {value.Shown} is not a valid name for a network interface.", "Use up to 15 letters and digits, for example eth1.");
         return name;
     }
 
-    private static string? Address(YamlValue value)
+    private static string? ReadAddress(YamlValue value)
     {
-        if (value.WordIfAny() is not { } text || IpAddressParser.IsV4(text))
-            return value.WordIfAny();
-        value.Error("bad_address", $"{value.Path} {value.Shown} is not an IPv4 address.");
+        if (value.ReadOptionalString() is not { } text || IpAddressParser.IsV4(text))
+            return value.ReadOptionalString();
+        value.ReportError("bad_address", $"{value.Path} {value.Shown} is not an IPv4 address.");
         return null;
     }
 
-    private static string? Address6(YamlValue value)
+    private static string? ReadIpv6Address(YamlValue value)
     {
-        if (value.WordIfAny() is not { } text)
+        if (value.ReadOptionalString() is not { } text)
             return null;
         if (IpAddressParser.Parse(text) is { } address && !IpAddressParser.IsV4(address))
             return address;
-        value.Error("bad_address", $"{value.Path} {value.Shown} is not an IPv6 address.");
+        value.ReportError("bad_address", $"{value.Path} {value.Shown} is not an IPv6 address.");
         return null;
     }
 }

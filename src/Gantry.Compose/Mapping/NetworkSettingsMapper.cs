@@ -15,24 +15,24 @@ internal static class NetworkSettingsMapper
     public static List<string> Expose(YamlValue value)
     {
         var ports = new List<string>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (item.Anything() is not { Length: > 0 } text)
+            if (item.ReadScalar() is not { Length: > 0 } text)
                 continue;
             var slash = text.IndexOf('/');
             var isProtocol = slash < 0 || Protocols.Contains(text[(slash + 1)..]);
             if (isProtocol && PortRange.Parse(slash < 0 ? text : text[..slash]) is { First: > 0 })
                 ports.Add(text);
             else
-                item.Error("bad_port", $"{item.Path} {item.Shown} is not a valid container port.", "Use PORT, FROM-TO or PORT/udp.");
+                item.ReportError("bad_port", $"{item.Path} {item.Shown} is not a valid container port.", "Use PORT, FROM-TO or PORT/udp.");
         }
 
         return ports;
     }
 
-    public static string? ContainerName(YamlValue value)
+    public static string? ReadContainerName(YamlValue value)
     {
-        if (value.WordIfAny() is not { } name)
+        if (value.ReadOptionalString() is not { } name)
             return null;
         if (!ResourceNameValidator.IsEngineName(name) || name.Length < 2)
         {
@@ -40,7 +40,7 @@ internal static class NetworkSettingsMapper
             return null;
         }
 
-        value.Log.Note(
+        value.Log.AddNotice(
             value.Position,
             "container_name",
             $"{value.Path}: other services can reach this service as {ComposeProblemCollector.Quote(name)}, but its container gets a generated name, so that it can be replaced without downtime.",
@@ -48,14 +48,14 @@ internal static class NetworkSettingsMapper
         return name;
     }
 
-    public static string? MacAddress(YamlValue value)
+    public static string? ReadMacAddress(YamlValue value)
     {
-        if (value.WordIfAny() is not { } text)
+        if (value.ReadOptionalString() is not { } text)
             return null;
         var octets = text.Split(':', '-');
         if (octets.Length == 6 && octets.All(o => o.Length == 2 && o.All(char.IsAsciiHexDigit)))
             return text;
-        value.Error("bad_address", $"{value.Path} {value.Shown} is not a valid MAC address.", "For example 02:42:ac:11:65:43, in quotes.");
+        value.ReportError("bad_address", $"{value.Path} {value.Shown} is not a valid MAC address.", "For example 02:42:ac:11:65:43, in quotes.");
         return null;
     }
 
@@ -67,21 +67,21 @@ internal static class NetworkSettingsMapper
     }
 
     /// <summary>Skips empty texts, which come from unset variables.</summary>
-    public static List<string> Words(YamlValue value) => [.. value.Items().Select(i => i.WordIfAny()).OfType<string>()];
+    public static List<string> ReadNonEmptyStrings(YamlValue value) => [.. value.ReadItems().Select(i => i.ReadOptionalString()).OfType<string>()];
 
-    public static List<string> Servers(YamlValue value) => Addresses(value, "Use the IP address of a DNS server, for example 9.9.9.9.");
+    public static List<string> ReadServers(YamlValue value) => ReadAddresses(value, "Use the IP address of a DNS server, for example 9.9.9.9.");
 
-    public static List<string> Addresses(YamlValue value, string hint)
+    public static List<string> ReadAddresses(YamlValue value, string hint)
     {
         var addresses = new List<string>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (item.WordIfAny() is not { } text)
+            if (item.ReadOptionalString() is not { } text)
                 continue;
             if (IpAddressParser.Parse(text) is { } address)
                 addresses.Add(address);
             else
-                item.Error("bad_address", $"{item.Path} {item.Shown} is not a valid IP address.", hint);
+                item.ReportError("bad_address", $"{item.Path} {item.Shown} is not a valid IP address.", hint);
         }
 
         return addresses;

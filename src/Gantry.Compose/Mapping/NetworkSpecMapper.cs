@@ -10,13 +10,13 @@ internal static class NetworkSpecMapper
         "networks.*",
         new Dictionary<string, Action<ImmutableRecordBuilder<NetworkSpec>, YamlValue>>
         {
-            ["attachable"] = static (d, v) => d.Value = d.Value with { Attachable = v.Bool() ?? false },
-            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.WordIfAny() ?? d.Value.Driver },
-            ["driver_opts"] = static (d, v) => d.Value = d.Value with { Options = v.Texts() },
+            ["attachable"] = static (d, v) => d.Value = d.Value with { Attachable = v.ReadBool() ?? false },
+            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.ReadOptionalString() ?? d.Value.Driver },
+            ["driver_opts"] = static (d, v) => d.Value = d.Value with { Options = v.ReadStringMap() },
             ["enable_ipv4"] = static (_, v) => CheckIpv4(v),
-            ["enable_ipv6"] = static (d, v) => d.Value = d.Value with { EnableIpv6 = v.Bool() ?? false },
-            ["external"] = static (d, v) => d.Value = d.Value with { External = v.Bool() ?? false },
-            ["internal"] = static (d, v) => d.Value = d.Value with { Internal = v.Bool() ?? false },
+            ["enable_ipv6"] = static (d, v) => d.Value = d.Value with { EnableIpv6 = v.ReadBool() ?? false },
+            ["external"] = static (d, v) => d.Value = d.Value with { External = v.ReadBool() ?? false },
+            ["internal"] = static (d, v) => d.Value = d.Value with { Internal = v.ReadBool() ?? false },
             ["ipam"] = static (d, v) => IpamMapper.Table.Read(v, d),
             ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
             ["name"] = static (d, v) => d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
@@ -50,7 +50,7 @@ internal static class NetworkSpecMapper
 
     private static void CheckIpv4(YamlValue value)
     {
-        if (value.Bool() is false)
-            value.Error("unsupported_value", $"{value.Path} is false, but DNS and published ports in Gantry's networks need IPv4.", "Remove `enable_ipv4: false`. With `enable_ipv6: true`, containers get both IPv4 and IPv6 addresses.");
+        if (value.ReadBool() is false)
+            value.ReportError("unsupported_value", $"{value.Path} is false, but DNS and published ports in Gantry's networks need IPv4.", "Remove `enable_ipv4: false`. With `enable_ipv6: true`, containers get both IPv4 and IPv6 addresses.");
     }
 }

@@ -12,10 +12,10 @@ internal static class NodeLossPolicyMapper
         "services.*.x-gantry.node_loss",
         new Dictionary<string, Action<ImmutableRecordBuilder<NodeLossPolicy>, YamlValue>>
         {
-            ["replace_after"] = static (d, v) => d.Value = v.Text() == Never
+            ["replace_after"] = static (d, v) => d.Value = v.ReadString() == Never
                 ? d.Value with { Keeps = true }
-                : d.Value with { ReplaceAfter = v.Duration() ?? default },
-            ["stop_after"] = static (d, v) => d.Value = v.Text() == Never ? d.Value with { StopAfter = null } : d.Value with { StopAfter = v.Duration() },
+                : d.Value with { ReplaceAfter = v.ReadDuration() ?? default },
+            ["stop_after"] = static (d, v) => d.Value = v.ReadString() == Never ? d.Value with { StopAfter = null } : d.Value with { StopAfter = v.ReadDuration() },
         });
 
     public static NodeLossPolicy Read(YamlValue value)

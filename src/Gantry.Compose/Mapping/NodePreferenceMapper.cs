@@ -13,19 +13,19 @@ internal static class NodePreferenceMapper
         "services.*.x-gantry.prefer[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<NodePreference>, YamlValue>>
         {
-            ["constraint"] = static (d, v) => d.Value = d.Value with { Constraint = v.Word() ?? "" },
-            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = Weight(v, least: -Most) ?? d.Value.Weight },
+            ["constraint"] = static (d, v) => d.Value = d.Value with { Constraint = v.ReadNonEmptyString() ?? "" },
+            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = ReadWeight(v, least: -Most) ?? d.Value.Weight },
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
         var preferences = new List<NodePreference>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
             var draft = new ImmutableRecordBuilder<NodePreference>(new NodePreference("", Most));
             Table.Read(item, draft);
             if (item.Node is YamlNode.Mapping map && map["constraint"] is null or { IsNull: true })
-                item.Error("bad_preference", $"{item.Path} has no constraint.", "For example `constraint: node.labels.disk == ssd`.");
+                item.ReportError("bad_preference", $"{item.Path} has no constraint.", "For example `constraint: node.labels.disk == ssd`.");
             preferences.Add(draft.Value);
         }
 
@@ -34,13 +34,13 @@ internal static class NodePreferenceMapper
     }
 
     /// <returns>Null, with a problem, if it is not a valid weight.</returns>
-    public static int? Weight(YamlValue value, int least)
+    public static int? ReadWeight(YamlValue value, int least)
     {
-        if (value.Int(least) is not { } weight)
+        if (value.ReadInt(least) is not { } weight)
             return null;
         if (weight is not 0 and <= Most)
             return weight;
-        value.Error("bad_number", $"{value.Path} must be from {least} to {Most}{(least < 0 ? ", and not 0" : "")}, but it is {weight}.");
+        value.ReportError("bad_number", $"{value.Path} must be from {least} to {Most}{(least < 0 ? ", and not 0" : "")}, but it is {weight}.");
         return null;
     }
 }

@@ -22,17 +22,17 @@ internal static class PreDeployJobBuilder
 
             var name = PreDeployJob.GetName(service.Name);
             if (!names.Add(name))
-                drafts[service.Name].Value.Error("conflict", $"{drafts[service.Name].Value.Path}: its pre_deploy command runs as a service named {ComposeProblemCollector.Quote(name)}, but another service already has this name.", "Rename the other service.");
+                drafts[service.Name].Value.ReportError("conflict", $"{drafts[service.Name].Value.Path}: its pre_deploy command runs as a service named {ComposeProblemCollector.Quote(name)}, but another service already has this name.", "Rename the other service.");
             all.Add(service with { DependsOn = [.. service.DependsOn, new Dependency(name, DependencyCondition.CompletedSuccessfully)] });
-            all.Add(JobOf(service, name, command));
+            all.Add(BuildJob(service, name, command));
         }
 
         return [.. all.OrderBy(s => s.Name, StringComparer.Ordinal)];
     }
 
     // A migration that failed half way is not tried again by itself.
-    private static ServiceSpec JobOf(ServiceSpec service, string name, IReadOnlyList<string> command) =>
-        new(name, ContainerOf(service.Container, command), ServiceMode.ReplicatedJob)
+    private static ServiceSpec BuildJob(ServiceSpec service, string name, IReadOnlyList<string> command) =>
+        new(name, BuildContainer(service.Container, command), ServiceMode.ReplicatedJob)
         {
             Restart = new RestartPolicy(RestartCondition.None),
             Placement = service.Placement,
@@ -42,7 +42,7 @@ internal static class PreDeployJobBuilder
         };
 
     // The job does not inherit exclusive resources or settings for serving traffic.
-    private static ContainerSpec ContainerOf(ContainerSpec container, IReadOnlyList<string> command) => container with
+    private static ContainerSpec BuildContainer(ContainerSpec container, IReadOnlyList<string> command) => container with
     {
         Command = command,
         HealthCheck = null,

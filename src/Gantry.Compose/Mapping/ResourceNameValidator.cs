@@ -7,21 +7,21 @@ internal static partial class ResourceNameValidator
 {
     private const int LongestName = 63;
 
-    public static bool IsStackName(string name) => name.Length <= LongestName && StackName().IsMatch(name);
+    public static bool IsStackName(string name) => name.Length <= LongestName && StackNameRegex().IsMatch(name);
 
-    public static bool IsServiceName(string name) => name.Length <= LongestName && ServiceName().IsMatch(name);
+    public static bool IsServiceName(string name) => name.Length <= LongestName && ServiceNameRegex().IsMatch(name);
 
     /// <returns>A valid name to suggest for the service.</returns>
-    public static string Fitting(string name)
+    public static string SuggestValidName(string name)
     {
         var fitting = string.Concat(name.Trim().Select(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' ? c : '-')).Trim('-', '.');
         return fitting.Length is 0 ? "web" : fitting.Length > LongestName ? fitting[..LongestName] : fitting;
     }
 
     /// <summary>Whether the engine accepts it as the name of a network or volume.</summary>
-    public static bool IsEngineName(string name) => name.Length <= 255 && EngineName().IsMatch(name);
+    public static bool IsEngineName(string name) => name.Length <= 255 && EngineNameRegex().IsMatch(name);
 
-    public static bool IsPlatform(string text) => Platform().IsMatch(text);
+    public static bool IsPlatform(string text) => PlatformRegex().IsMatch(text);
 
     /// <summary>Converts a folder's name to a stack's name. source: compose-go NormalizeProjectName</summary>
     public static string FromFolder(string folder)
@@ -31,14 +31,14 @@ internal static partial class ResourceNameValidator
     }
 
     [GeneratedRegex(@"\A[a-z0-9][a-z0-9_-]*\z")]
-    private static partial Regex StackName();
+    private static partial Regex StackNameRegex();
 
     [GeneratedRegex(@"\A[a-zA-Z0-9._-]+\z")]
-    private static partial Regex ServiceName();
+    private static partial Regex ServiceNameRegex();
 
     [GeneratedRegex(@"\A[a-zA-Z0-9][a-zA-Z0-9_.-]*\z")]
-    private static partial Regex EngineName();
+    private static partial Regex EngineNameRegex();
 
     [GeneratedRegex(@"\A[a-z0-9]+/[a-z0-9_]+(?:/[a-z0-9]+)?\z")]
-    private static partial Regex Platform();
+    private static partial Regex PlatformRegex();
 }

@@ -23,20 +23,20 @@ internal static class RolloutPolicyMapper
         "services.*.x-gantry.release.steps[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<CanaryStep>, YamlValue>>
         {
-            ["pause"] = static (d, v) => d.Value = d.Value with { Pause = v.Duration() },
-            ["percent"] = static (d, v) => d.Value = d.Value with { Percent = PercentOf(v) },
+            ["pause"] = static (d, v) => d.Value = d.Value with { Pause = v.ReadDuration() },
+            ["percent"] = static (d, v) => d.Value = d.Value with { Percent = ReadPercent(v) },
         });
 
     public static readonly ComposeKeyTable<RolloutPolicyDeclaration> Table = new(
         "services.*.x-gantry.release",
         new Dictionary<string, Action<RolloutPolicyDeclaration, YamlValue>>
         {
-            ["drain"] = static (d, v) => d.Value = d.Value with { Drain = v.Duration() },
-            ["keep_old"] = static (d, v) => d.Value = d.Value with { KeepOld = v.Duration() ?? default },
+            ["drain"] = static (d, v) => d.Value = d.Value with { Drain = v.ReadDuration() },
+            ["keep_old"] = static (d, v) => d.Value = d.Value with { KeepOld = v.ReadDuration() ?? default },
             ["pre_deploy"] = static (d, v) => d.PreDeploy = GantryExtensionMapper.ReadCommand(v),
-            ["progress_deadline"] = static (d, v) => d.Value = d.Value with { ProgressDeadline = v.Duration() },
+            ["progress_deadline"] = static (d, v) => d.Value = d.Value with { ProgressDeadline = v.ReadDuration() },
             ["rollback"] = static (d, v) => d.Value = v.TryChoice(RollbackScopes, out var scope) ? d.Value with { Rollback = scope } : d.Value,
-            ["steps"] = static (d, v) => d.Value = d.Value with { Steps = [.. v.Items().Select(StepOf)] },
+            ["steps"] = static (d, v) => d.Value = d.Value with { Steps = [.. v.ReadItems().Select(ReadStep)] },
             ["strategy"] = static (d, v) => d.Value = v.TryChoice(Strategies, out var strategy) ? d.Value with { Strategy = strategy } : d.Value,
         });
 
@@ -47,15 +47,15 @@ internal static class RolloutPolicyMapper
         var policy = draft.Value;
         if (policy.Strategy == ReleaseStrategy.Canary != policy.Steps.Count > 0)
         {
-            value.Error("bad_release", $"{value.Path}: `strategy: canary` and `steps` must be used together.", "For example: {strategy: canary, steps: [{percent: 10, pause: 5m}, {percent: 50}]}.");
+            value.ReportError("bad_release", $"{value.Path}: `strategy: canary` and `steps` must be used together.", "For example: {strategy: canary, steps: [{percent: 10, pause: 5m}, {percent: 50}]}.");
         }
         else if (policy.KeepOld > TimeSpan.Zero && policy.Strategy != ReleaseStrategy.BlueGreen)
         {
-            value.Error("bad_release", $"{value.Path}.keep_old only works with `strategy: blue-green`.", "Remove `keep_old`, or set `strategy: blue-green`.");
+            value.ReportError("bad_release", $"{value.Path}.keep_old only works with `strategy: blue-green`.", "Remove `keep_old`, or set `strategy: blue-green`.");
         }
         else if (!policy.Steps.Select(s => s.Percent).SequenceEqual(policy.Steps.Select(s => s.Percent).Distinct().Order()))
         {
-            value.Error("bad_release", $"{value.Path}.steps: each step must have a higher percentage than the one before.");
+            value.ReportError("bad_release", $"{value.Path}.steps: each step must have a higher percentage than the one before.");
         }
 
         // Alone, pre_deploy leaves the policy as it is by default.
@@ -63,22 +63,22 @@ internal static class RolloutPolicyMapper
         service.PreDeploy = draft.PreDeploy;
     }
 
-    public static string NameOf(ReleaseStrategy strategy) => Strategies.First(s => s.Value == strategy).Key;
+    public static string FormatStrategy(ReleaseStrategy strategy) => Strategies.First(s => s.Value == strategy).Key;
 
-    private static CanaryStep StepOf(YamlValue value)
+    private static CanaryStep ReadStep(YamlValue value)
     {
         var draft = new ImmutableRecordBuilder<CanaryStep>(new CanaryStep(0, null));
         Step.Read(value, draft);
         if (draft.Value.Percent == 0)
-            value.Error("bad_release", $"{value.Path} needs a percentage.", "Add `percent:` with 1 to 100.");
+            value.ReportError("bad_release", $"{value.Path} needs a percentage.", "Add `percent:` with 1 to 100.");
         return draft.Value;
     }
 
-    private static int PercentOf(YamlValue value)
+    private static int ReadPercent(YamlValue value)
     {
-        var percent = value.Int(least: 1) ?? 0;
+        var percent = value.ReadInt(least: 1) ?? 0;
         if (percent > 100)
-            value.Error("bad_number", $"{value.Path} must be from 1 to 100, but it is {value.Shown}.");
+            value.ReportError("bad_number", $"{value.Path} must be from 1 to 100, but it is {value.Shown}.");
         return percent;
     }
 }

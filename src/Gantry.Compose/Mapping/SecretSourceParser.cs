@@ -14,8 +14,8 @@ internal static class SecretSourceParser
             return;
         var given = sources.Where(s => (thing.Node as YamlNode.Mapping)?[s] is { IsNull: false }).ToList();
         if (given.Count == 0)
-            thing.Error("no_source", $"{thing.Path} has no source for its value.", $"Add one of {string.Join(", ", sources)}, or `external: true`.");
+            thing.ReportError("no_source", $"{thing.Path} has no source for its value.", $"Add one of {string.Join(", ", sources)}, or `external: true`.");
         else if (given.Count > 1)
-            thing.Error("conflict", $"{thing.Path} has {string.Join(" and ", given)}, but can only have one source.", "Keep one of them.");
+            thing.ReportError("conflict", $"{thing.Path} has {string.Join(" and ", given)}, but can only have one source.", "Keep one of them.");
     }
 }

@@ -12,14 +12,14 @@ internal static class SecretSpecMapper
         "secrets.*",
         new Dictionary<string, Action<ImmutableRecordBuilder<SecretSpec>, YamlValue>>
         {
-            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.Word() },
-            ["driver_opts"] = static (d, v) => d.Value = d.Value with { DriverOptions = v.Texts() },
-            ["environment"] = static (d, v) => d.Value = d.Value with { Environment = v.Word() },
-            ["external"] = static (d, v) => d.Value = d.Value with { External = v.Bool() ?? false },
-            ["file"] = static (d, v) => d.Value = d.Value with { File = v.Word() },
+            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.ReadNonEmptyString() },
+            ["driver_opts"] = static (d, v) => d.Value = d.Value with { DriverOptions = v.ReadStringMap() },
+            ["environment"] = static (d, v) => d.Value = d.Value with { Environment = v.ReadNonEmptyString() },
+            ["external"] = static (d, v) => d.Value = d.Value with { External = v.ReadBool() ?? false },
+            ["file"] = static (d, v) => d.Value = d.Value with { File = v.ReadNonEmptyString() },
             ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
             ["name"] = static (d, v) => d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
-            ["template_driver"] = static (d, v) => d.Value = d.Value with { TemplateDriver = v.WordIfAny() },
+            ["template_driver"] = static (d, v) => d.Value = d.Value with { TemplateDriver = v.ReadOptionalString() },
         });
 
     public static SecretSpec Read(YamlValue value)
@@ -29,9 +29,9 @@ internal static class SecretSpecMapper
         if (!draft.Value.External)
             SecretSourceParser.Check(value, Sources);
         else if (draft.Value.Driver is not null)
-            value.Error("external_conflict", $"{value.Path} is external, so 'driver' would have no effect.", "Remove 'driver', or remove 'external'.");
+            value.ReportError("external_conflict", $"{value.Path} is external, so 'driver' would have no effect.", "Remove 'driver', or remove 'external'.");
         if (draft.Value is { Driver: null, DriverOptions.Count: > 0 })
-            value.Error("conflict", $"{value.Path} has driver_opts, but no driver.", "Add `driver`, or remove `driver_opts`.");
+            value.ReportError("conflict", $"{value.Path} has driver_opts, but no driver.", "Add `driver`, or remove `driver_opts`.");
         return draft.Value;
     }
 }

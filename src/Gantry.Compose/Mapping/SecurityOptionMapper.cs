@@ -15,15 +15,15 @@ internal static class SecurityOptionMapper
     public static List<string> Read(YamlValue value, Bundle bundle)
     {
         var options = new List<string>();
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (item.WordIfAny() is not { } text)
+            if (item.ReadOptionalString() is not { } text)
                 continue;
             var (name, said) = Split(text);
             if (said is null && name is not "no-new-privileges")
-                item.Error("bad_choice", $"{item.Path} {item.Shown} is not a valid security option.", "Use NAME=VALUE, for example apparmor=unconfined.");
-            else if (ProfileOf(text) is { } path)
-                options.AddRange(Profile(item, path, bundle));
+                item.ReportError("bad_choice", $"{item.Path} {item.Shown} is not a valid security option.", "Use NAME=VALUE, for example apparmor=unconfined.");
+            else if (GetProfilePath(text) is { } path)
+                options.AddRange(ReadProfile(item, path, bundle));
             else
                 options.Add(name is "seccomp" ? $"seccomp={said}" : text);
         }
@@ -33,7 +33,7 @@ internal static class SecurityOptionMapper
 
     /// <summary>Returns the file that an option refers to. As in compose, it is always relative to the project folder.</summary>
     /// <returns>Null if it refers to no file.</returns>
-    public static string? ProfileOf(string option) => Split(option) is ("seccomp", { Length: > 0 } said) && said is not ("unconfined" or "builtin") && !said.TrimStart().StartsWith('{') ? said : null;
+    public static string? GetProfilePath(string option) => Split(option) is ("seccomp", { Length: > 0 } said) && said is not ("unconfined" or "builtin") && !said.TrimStart().StartsWith('{') ? said : null;
 
     private static (string Name, string? Said) Split(string option)
     {
@@ -41,11 +41,11 @@ internal static class SecurityOptionMapper
         return end < 0 ? (option, null) : (option[..end], option[(end + 1)..]);
     }
 
-    private static IEnumerable<string> Profile(YamlValue item, string path, Bundle bundle)
+    private static IEnumerable<string> ReadProfile(YamlValue item, string path, Bundle bundle)
     {
         if (bundle.Find(path) is not { } file)
         {
-            item.Error("file_missing", $"Seccomp profile {ComposeProblemCollector.Quote(path)} not found.", "Create it, or use `seccomp=unconfined` to run without one.");
+            item.ReportError("file_missing", $"Seccomp profile {ComposeProblemCollector.Quote(path)} not found.", "Create it, or use `seccomp=unconfined` to run without one.");
             return [];
         }
 
@@ -53,11 +53,11 @@ internal static class SecurityOptionMapper
         {
             if (JsonNode.Parse(file.Content) is JsonObject profile)
                 return [$"seccomp={profile.ToJsonString()}"];
-            item.Error("bad_profile", $"The seccomp profile {ComposeProblemCollector.Quote(path)} is not a JSON object.", "A seccomp profile must contain `defaultAction` and `syscalls`.");
+            item.ReportError("bad_profile", $"The seccomp profile {ComposeProblemCollector.Quote(path)} is not a JSON object.", "A seccomp profile must contain `defaultAction` and `syscalls`.");
         }
         catch (JsonException broken)
         {
-            item.Log.Error(new(file.Path, (int)(broken.LineNumber ?? 0) + 1, (int)(broken.BytePositionInLine ?? 0) + 1), "bad_profile", "A seccomp profile must be valid JSON.");
+            item.Log.AddError(new(file.Path, (int)(broken.LineNumber ?? 0) + 1, (int)(broken.BytePositionInLine ?? 0) + 1), "bad_profile", "A seccomp profile must be valid JSON.");
         }
 
         return [];

@@ -11,13 +11,13 @@ internal static class ServiceLinkMapper
     /// <summary><c>SERVICE[:ALIAS]</c></summary>
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (item.WordIfAny() is not { } text)
+            if (item.ReadOptionalString() is not { } text)
                 continue;
             var parts = text.Split(':');
             if (parts.Length > 2 || parts.Any(p => p.Length == 0))
-                item.Error("bad_link", $"{item.Path} {item.Shown} is not a valid link.", "Use SERVICE or SERVICE:ALIAS.");
+                item.ReportError("bad_link", $"{item.Path} {item.Shown} is not a valid link.", "Use SERVICE or SERVICE:ALIAS.");
             else
                 service.Links.Add((new ServiceLink(parts[0], parts[^1]), item.Position));
         }
@@ -26,15 +26,15 @@ internal static class ServiceLinkMapper
     /// <summary><c>SERVICE[:ro|rw]</c></summary>
     public static void ReadVolumesFrom(ServiceDeclaration service, YamlValue value)
     {
-        foreach (var item in value.Items())
+        foreach (var item in value.ReadItems())
         {
-            if (item.WordIfAny() is not { } text)
+            if (item.ReadOptionalString() is not { } text)
                 continue;
             var parts = text.Split(':');
             if (text.StartsWith(OfContainer, StringComparison.Ordinal))
-                item.Error("unsupported_value", $"{item.Path} is {item.Shown}, a container that Gantry does not manage and that may run on another node.", "Mount the same external volume in both containers instead.");
+                item.ReportError("unsupported_value", $"{item.Path} is {item.Shown}, a container that Gantry does not manage and that may run on another node.", "Mount the same external volume in both containers instead.");
             else if (parts is not ([_] or [_, "ro" or "rw"]))
-                item.Error("bad_volume", $"{item.Path} {item.Shown} is not a valid service to mount volumes from.", "Use SERVICE or SERVICE:ro.");
+                item.ReportError("bad_volume", $"{item.Path} {item.Shown} is not a valid service to mount volumes from.", "Use SERVICE or SERVICE:ro.");
             else
                 service.VolumesFrom.Add((parts[0], parts is [_, "ro"], item.Position));
         }

@@ -18,47 +18,47 @@ internal sealed class ServiceSpecBuilder(
     // The service whose unnamed volumes it mounts: those exist only on the node of its task.
     private (string From, SourcePosition At)? _unnamedFrom;
 
-    private ServiceMode Mode => JobPolicyMapper.ModeOf(draft);
+    private ServiceMode Mode => JobPolicyMapper.ResolveMode(draft);
 
     public ServiceSpec Build()
     {
-        var (limits, reservation) = Resources();
+        var (limits, reservation) = ResolveResources();
         KernelTuningMapper.Check(draft, limits);
         if (draft.NetworkMode is { IsEmptyText: false } mode)
             CheckNetworkMode(mode);
         CheckSingular();
         CheckRelease();
-        var mounts = Mounts();
+        var mounts = BuildMounts();
         var container = draft.Container with
         {
             Hostname = draft.Container.Hostname is { } hostname ? SwarmTemplateValidator.FillLabels(hostname, draft, $"{draft.Value.Path}.hostname") : null,
-            Environment = Environment(),
-            Labels = Labels(),
-            Dns = Resolution(),
+            Environment = BuildEnvironment(),
+            Labels = BuildLabels(),
+            Dns = BuildDnsSettings(),
             Logging = draft.Container.Logging ?? LogDriverMapper.Default,
             Mounts = mounts,
             VolumesFrom = _unnamedFrom?.From,
-            Namespaces = new SidecarMapper(draft, active).Namespaces(),
-            Secrets = Expanded([.. draft.Container.Secrets.Select(WithDriver)], draft.Scope.DeclaredSecrets.Values.Where(s => s.TemplateDriver is not null).Select(s => s.Name)),
-            Configs = Expanded(draft.Container.Configs, draft.Scope.DeclaredConfigs.Values.Where(c => c.TemplateDriver is not null).Select(c => c.Name)),
-            Networks = Networks(),
+            Namespaces = new SidecarMapper(draft, active).BuildNamespaces(),
+            Secrets = MarkTemplates([.. draft.Container.Secrets.Select(WithDriver)], draft.Scope.DeclaredSecrets.Values.Where(s => s.TemplateDriver is not null).Select(s => s.Name)),
+            Configs = MarkTemplates(draft.Container.Configs, draft.Scope.DeclaredConfigs.Values.Where(c => c.TemplateDriver is not null).Select(c => c.Name)),
+            Networks = BuildNetworks(),
             Limits = limits,
             Reservation = reservation,
-            HostPorts = [.. Ports().Where(p => p.Mode is PublishMode.Host)],
+            HostPorts = [.. BuildPorts().Where(p => p.Mode is PublishMode.Host)],
         };
         new SidecarMapper(draft, active).Check(container, _unnamedFrom?.At);
-        return new ServiceSpec(draft.Name, Sourced(container), Mode, Replicas())
+        return new ServiceSpec(draft.Name, WithDefaultImage(container), Mode, ResolveReplicas())
         {
             Build = draft.Build is { } build ? build with { IsOnlySource = container.Image.Length == 0 } : null,
             EndpointMode = draft.EndpointMode,
             Update = draft.Update,
             Rollback = draft.Rollback,
             Release = draft.Release,
-            Restart = RestartPolicyOf(),
-            Placement = new AffinityResolver(draft, all, active).Placement(),
-            Ports = [.. Ports().Where(p => p.Mode is not PublishMode.Host)],
-            Ingress = IngressRouteMapper.Complete(draft, Ports(), IngressLabelMapper.Of(container.Labels, draft.DeployLabels)),
-            DependsOn = DependsOnResolver.Of(draft, all, active),
+            Restart = ResolveRestartPolicy(),
+            Placement = new AffinityResolver(draft, all, active).BuildPlacement(),
+            Ports = [.. BuildPorts().Where(p => p.Mode is not PublishMode.Host)],
+            Ingress = IngressRouteMapper.Complete(draft, BuildPorts(), IngressLabelMapper.MergeLabels(container.Labels, draft.DeployLabels)),
+            DependsOn = DependsOnResolver.Resolve(draft, all, active),
             GenericResources = draft.GenericResources,
             NodeLoss = draft.NodeLoss,
             Job = draft.Job?.Settings,
@@ -69,15 +69,15 @@ internal sealed class ServiceSpecBuilder(
         };
     }
 
-    private RestartPolicy RestartPolicyOf() => Mode.IsJob
-        ? JobPolicyMapper.RestartOf(draft)
+    private RestartPolicy ResolveRestartPolicy() => Mode.IsJob
+        ? JobPolicyMapper.ResolveRestartPolicy(draft)
         : draft.DeployRestart ?? draft.Restart ?? (draft.IsAwaited ? new RestartPolicy(RestartCondition.OnFailure) : RestartPolicy.Default);
 
     // Compose's default name for an image that the file does not name.
-    private ContainerSpec Sourced(ContainerSpec container) =>
+    private ContainerSpec WithDefaultImage(ContainerSpec container) =>
         draft.Build is not null && container.Image.Length == 0 ? container with { Image = $"{draft.Scope.StackName}-{draft.Name}".ToLowerInvariant() } : container;
 
-    private SortedDictionary<string, string> Environment()
+    private SortedDictionary<string, string> BuildEnvironment()
     {
         var environment = new SortedDictionary<string, string>(draft.FileEnvironment, StringComparer.Ordinal);
         foreach (var (name, value) in draft.Environment)
@@ -101,7 +101,7 @@ internal sealed class ServiceSpecBuilder(
         return environment;
     }
 
-    private IReadOnlyDictionary<string, string> Labels()
+    private IReadOnlyDictionary<string, string> BuildLabels()
     {
         if (draft.FileLabels.Count == 0)
             return draft.Container.Labels;
@@ -111,17 +111,17 @@ internal sealed class ServiceSpecBuilder(
         return labels;
     }
 
-    private List<Mount> Mounts()
+    private List<Mount> BuildMounts()
     {
         var targets = new HashSet<string>(StringComparer.Ordinal);
         foreach (var (mount, at) in draft.Mounts)
         {
             if (!targets.Add(mount.Target))
-                _log.Error(at, "duplicate_target", $"{draft.Value.Path} has two mounts at {ComposeProblemCollector.Quote(mount.Target)}.", "Remove one of them.");
+                _log.AddError(at, "duplicate_target", $"{draft.Value.Path} has two mounts at {ComposeProblemCollector.Quote(mount.Target)}.", "Remove one of them.");
         }
 
         List<Mount> taken = draft.ApiSocket is { } socket ? [socket] : [];
-        Take(draft, readOnly: false, taken, [draft.Name]);
+        CollectMounts(draft, readOnly: false, taken, [draft.Name]);
         return [.. draft.Mounts.Select(m => m.Mount).Concat(taken.Where(m => targets.Add(m.Target))).Select(WithLabels)];
     }
 
@@ -134,7 +134,7 @@ internal sealed class ServiceSpecBuilder(
 
     // The service's own mounts take precedence, then those of the last service in the list. Cycles are reported as
     // cycles of depends_on.
-    private void Take(ServiceDeclaration from, bool readOnly, List<Mount> taken, HashSet<string> seen)
+    private void CollectMounts(ServiceDeclaration from, bool readOnly, List<Mount> taken, HashSet<string> seen)
     {
         foreach (var (name, onlyRead, at) in Enumerable.Reverse(from.VolumesFrom))
         {
@@ -148,7 +148,7 @@ internal sealed class ServiceSpecBuilder(
                     _unnamedFrom = (onlyRead ? $"{name}:ro" : name, at);
             }
 
-            Take(other, readOnly || onlyRead, taken, seen);
+            CollectMounts(other, readOnly || onlyRead, taken, seen);
         }
     }
 
@@ -159,13 +159,13 @@ internal sealed class ServiceSpecBuilder(
         var labels = new SortedDictionary<string, string>(secret.Labels.ToDictionary(), StringComparer.Ordinal);
         foreach (var (key, value) in secret.DriverOptions ?? ReadOnlyDictionary<string, string>.Empty)
             labels[key] = value;
-        return grant with { Driver = new SecretDriver(driver, labels, SwarmTemplateValidator.LabelsOf(draft)) };
+        return grant with { Driver = new SecretDriver(driver, labels, SwarmTemplateValidator.GetLabels(draft)) };
     }
 
-    private List<SecretOrConfigMount> Expanded(IReadOnlyList<SecretOrConfigMount> grants, IEnumerable<string> templates)
+    private List<SecretOrConfigMount> MarkTemplates(IReadOnlyList<SecretOrConfigMount> grants, IEnumerable<string> templates)
     {
         var names = templates.ToHashSet();
-        return [.. grants.Select(g => names.Contains(g.Source) ? g with { TemplateLabels = SwarmTemplateValidator.LabelsOf(draft) } : g)];
+        return [.. grants.Select(g => names.Contains(g.Source) ? g with { TemplateLabels = SwarmTemplateValidator.GetLabels(draft) } : g)];
     }
 
     private bool HasNetworkMode => draft.NetworkMode is { IsEmptyText: false };
@@ -173,20 +173,20 @@ internal sealed class ServiceSpecBuilder(
     private bool IsOffNetworks => draft.Container.Namespaces?.Network is "host" or "none";
 
     // In the host's network, the process itself chooses the ports on which it listens; without a network nobody can reach it.
-    private List<PublishedPort> Ports() => IsOffNetworks ? [] : draft.Ports;
+    private List<PublishedPort> BuildPorts() => IsOffNetworks ? [] : draft.Ports;
 
     private void CheckNetworkMode(YamlValue mode)
     {
         if (draft.Networks is { Count: > 0 })
-            mode.Error("conflict", $"{draft.Value.Path} has both network_mode and networks.", "Keep one of them.");
+            mode.ReportError("conflict", $"{draft.Value.Path} has both network_mode and networks.", "Keep one of them.");
         if (IsOffNetworks && draft.Ports.Count > 0)
             _log.Warn(mode.Position, "no_effect", $"{draft.Value.Path}.ports has no effect with network_mode {mode.Shown}.", "Remove `ports`. With `network_mode: host`, the ports that the container listens on are reachable without it.");
         if (IsOffNetworks && draft.Container.MacAddress is not null)
-            mode.Error("conflict", $"{draft.Value.Path} has a mac_address, but with network_mode {mode.Shown} it has no network interface.", "Remove one of them.");
+            mode.ReportError("conflict", $"{draft.Value.Path} has a mac_address, but with network_mode {mode.Shown} it has no network interface.", "Remove one of them.");
     }
 
     // On a cluster network, our DNS server on the node queries these servers for the container.
-    private ContainerDnsSettings? Resolution()
+    private ContainerDnsSettings? BuildDnsSettings()
     {
         if (draft.Container.Dns is not { } dns || HasNetworkMode)
             return draft.Container.Dns;
@@ -203,30 +203,30 @@ internal sealed class ServiceSpecBuilder(
             return;
         var path = $"{draft.Value.Path}.x-gantry.release";
         if (draft.Mode is not ServiceMode.Replicated)
-            draft.Value.Error("bad_release", $"{path}: the strategy {RolloutPolicyMapper.NameOf(strategy)} needs a replicated service.", "Remove the strategy.");
-        else if (strategy == ReleaseStrategy.BlueGreen && (draft.Update?.Order == UpdateOrder.StopFirst || Ports().Any(p => p.Mode is PublishMode.Host && p.Published > 0)))
-            draft.Value.Error("bad_release", $"{path}: blue-green runs the old and the new tasks at the same time, which is not possible with a fixed host port or `order: stop-first`.", "Remove one of them.");
+            draft.Value.ReportError("bad_release", $"{path}: the strategy {RolloutPolicyMapper.FormatStrategy(strategy)} needs a replicated service.", "Remove the strategy.");
+        else if (strategy == ReleaseStrategy.BlueGreen && (draft.Update?.Order == UpdateOrder.StopFirst || BuildPorts().Any(p => p.Mode is PublishMode.Host && p.Published > 0)))
+            draft.Value.ReportError("bad_release", $"{path}: blue-green runs the old and the new tasks at the same time, which is not possible with a fixed host port or `order: stop-first`.", "Remove one of them.");
     }
 
     private void CheckSingular()
     {
         if (draft.Container is { Namespaces.Uts: "host" } container && (container.Hostname ?? container.Domainname) is not null)
-            draft.Value.Error("conflict", $"{draft.Value.Path} has a hostname or domainname, but with `uts: host` the container uses the names of the node.", "Remove one of them.");
-        if (draft.ContainerName is { } name && Replicas() > 1)
-            _log.Error(name.At, "conflict", $"{draft.Value.Path} has a container_name and {Replicas()} replicas, but only one container can have the name.", "Remove container_name, or use one replica.");
+            draft.Value.ReportError("conflict", $"{draft.Value.Path} has a hostname or domainname, but with `uts: host` the container uses the names of the node.", "Remove one of them.");
+        if (draft.ContainerName is { } name && ResolveReplicas() > 1)
+            _log.AddError(name.At, "conflict", $"{draft.Value.Path} has a container_name and {ResolveReplicas()} replicas, but only one container can have the name.", "Remove container_name, or use one replica.");
         var first = draft.Networks?.Select(n => n.Attachment).MaxBy(a => a.Priority);
         if (draft.Container.MacAddress is { } mac && first?.MacAddress is { } other && mac != other)
-            draft.Value.Error("conflict", $"{draft.Value.Path} has two different values for mac_address: one on the service, and one on its first network.", "Keep one of them.");
+            draft.Value.ReportError("conflict", $"{draft.Value.Path} has two different values for mac_address: one on the service, and one on its first network.", "Keep one of them.");
     }
 
-    private List<NetworkAttachment> Networks()
+    private List<NetworkAttachment> BuildNetworks()
     {
         var scope = draft.Scope;
         if (HasNetworkMode)
             return [];
         if (draft.Networks is not { Count: > 0 } written)
         {
-            var name = scope.Networks.TryGetValue(DeclaredStackResources.DefaultNetwork, out var declared) ? declared.Name : scope.FullName(DeclaredStackResources.DefaultNetwork);
+            var name = scope.Networks.TryGetValue(DeclaredStackResources.DefaultNetwork, out var declared) ? declared.Name : scope.GetFullName(DeclaredStackResources.DefaultNetwork);
             return [new NetworkAttachment(name, [])];
         }
 
@@ -236,11 +236,11 @@ internal sealed class ServiceSpecBuilder(
             if (scope.Networks.TryGetValue(key, out var network))
                 attachments.Add(attachment with { Network = network.Name });
             else if (key == DeclaredStackResources.DefaultNetwork)
-                attachments.Add(attachment with { Network = scope.FullName(key) });
+                attachments.Add(attachment with { Network = scope.GetFullName(key) });
             else
-                UndefinedNetwork(key, at);
-            if ((attachment.Ipv4Address ?? attachment.Ipv6Address ?? attachment.MacAddress) is not null && Replicas() > 1)
-                _log.Error(at, "address_conflict", $"{draft.Value.Path} has a fixed address on {ComposeProblemCollector.Quote(key)} and {Replicas()} replicas, but only one replica can have this address.", "Remove the address, or use one replica.");
+                ReportUndefinedNetwork(key, at);
+            if ((attachment.Ipv4Address ?? attachment.Ipv6Address ?? attachment.MacAddress) is not null && ResolveReplicas() > 1)
+                _log.AddError(at, "address_conflict", $"{draft.Value.Path} has a fixed address on {ComposeProblemCollector.Quote(key)} and {ResolveReplicas()} replicas, but only one replica can have this address.", "Remove the address, or use one replica.");
         }
 
         return [.. attachments.OrderByDescending(a => a.Priority).GroupBy(a => a.Network).Select(MergeAttachments)];
@@ -256,57 +256,57 @@ internal sealed class ServiceSpecBuilder(
             Ipv4Address: null, Ipv6Address: null, MacAddress: null, InterfaceName: null, GatewayPriority: null, LinkLocalIps.Count: 0, DriverOptions.Count: 0,
         }).ToList();
         if (configured.Count > 1)
-            draft.Value.Error("conflict", $"{draft.Value.Path} joins the network {ComposeProblemCollector.Quote(same.Key)} twice, each time with settings of its own.", "Keep one of them.");
+            draft.Value.ReportError("conflict", $"{draft.Value.Path} joins the network {ComposeProblemCollector.Quote(same.Key)} twice, each time with settings of its own.", "Keep one of them.");
         return (configured.FirstOrDefault() ?? same.First()) with { Aliases = [.. same.SelectMany(a => a.Aliases).Distinct()], Priority = same.First().Priority };
     }
 
-    private void UndefinedNetwork(string key, SourcePosition at)
+    private void ReportUndefinedNetwork(string key, SourcePosition at)
     {
-        var near = SpellingAdvisor.Nearest(key, draft.Scope.Networks.Keys);
-        _log.Error(
+        var near = SpellingAdvisor.FindNearest(key, draft.Scope.Networks.Keys);
+        _log.AddError(
             at,
             "undefined_network",
             $"{draft.Value.Path} uses the network {ComposeProblemCollector.Quote(key)}, which is not declared.",
             near is null ? $"Declare it at the top level: `networks: {{{key}: }}`." : $"Did you mean `{near}`?");
     }
 
-    private int Replicas()
+    private int ResolveReplicas()
     {
         var (replicas, scale) = (draft.Replicas, draft.Scale);
         if (replicas is not null && scale is not null && replicas.Value != scale.Value)
-            _log.Error(scale.At, "conflict", $"{draft.Value.Path}.scale is {scale.Value}, but deploy.replicas is {replicas.Value}.", "Keep one of them.");
-        replicas = Completions(replicas);
+            _log.AddError(scale.At, "conflict", $"{draft.Value.Path}.scale is {scale.Value}, but deploy.replicas is {replicas.Value}.", "Keep one of them.");
+        replicas = ResolveCompletions(replicas);
         var isGlobal = Mode.IsGlobal;
         if (isGlobal && (replicas ?? scale) is { } given)
-            _log.Error(given.At, "conflict", $"{draft.Value.Path} is global: it runs one task on every node, so it cannot have a number of replicas.", "Remove the number of replicas, or change the mode.");
-        return isGlobal ? 1 : (replicas ?? scale)?.Value ?? new SidecarMapper(draft, active).ReplicasOfHost() ?? 1;
+            _log.AddError(given.At, "conflict", $"{draft.Value.Path} is global: it runs one task on every node, so it cannot have a number of replicas.", "Remove the number of replicas, or change the mode.");
+        return isGlobal ? 1 : (replicas ?? scale)?.Value ?? new SidecarMapper(draft, active).GetHostReplicas() ?? 1;
     }
 
-    private ValueWithPosition<int>? Completions(ValueWithPosition<int>? replicas)
+    private ValueWithPosition<int>? ResolveCompletions(ValueWithPosition<int>? replicas)
     {
         var completions = draft.Job?.Completions;
         if (replicas is not null && completions is not null && replicas.Value != completions.Value)
-            _log.Error(completions.At, "conflict", $"{draft.Value.Path}.x-gantry.job.completions is {completions.Value}, but deploy.replicas is {replicas.Value}.", "Keep one of them.");
+            _log.AddError(completions.At, "conflict", $"{draft.Value.Path}.x-gantry.job.completions is {completions.Value}, but deploy.replicas is {replicas.Value}.", "Keep one of them.");
         return completions ?? replicas;
     }
 
-    private (ComputeResources Limits, ComputeResources Reservation) Resources()
+    private (ComputeResources Limits, ComputeResources Reservation) ResolveResources()
     {
         var (service, deploy) = (draft.ServiceResources, draft.DeployResources);
         return (
             new ComputeResources(
-                One("cpus", service.CpuLimit, deploy.CpuLimit),
-                One("mem_limit", service.MemoryLimit, deploy.MemoryLimit),
-                One("pids_limit", service.PidsLimit, deploy.PidsLimit)),
+                ResolveAmount("cpus", service.CpuLimit, deploy.CpuLimit),
+                ResolveAmount("mem_limit", service.MemoryLimit, deploy.MemoryLimit),
+                ResolveAmount("pids_limit", service.PidsLimit, deploy.PidsLimit)),
             new ComputeResources(
-                One("cpus", service.CpuReservation, deploy.CpuReservation),
-                One("mem_reservation", service.MemoryReservation, deploy.MemoryReservation)));
+                ResolveAmount("cpus", service.CpuReservation, deploy.CpuReservation),
+                ResolveAmount("mem_reservation", service.MemoryReservation, deploy.MemoryReservation)));
     }
 
-    private long One(string key, ValueWithPosition<long>? service, ValueWithPosition<long>? deploy)
+    private long ResolveAmount(string key, ValueWithPosition<long>? service, ValueWithPosition<long>? deploy)
     {
         if (service is not null && deploy is not null && service.Value != deploy.Value)
-            _log.Error(service.At, "conflict", $"{draft.Value.Path}.{key} and deploy.resources have different values.", "Keep one of them.");
+            _log.AddError(service.At, "conflict", $"{draft.Value.Path}.{key} and deploy.resources have different values.", "Keep one of them.");
         return (deploy ?? service)?.Value ?? 0;
     }
 }

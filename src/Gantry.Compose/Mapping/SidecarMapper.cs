@@ -11,14 +11,14 @@ namespace Gantry.Compose.Mapping;
 internal sealed class SidecarMapper(ServiceDeclaration draft, IReadOnlyDictionary<string, ServiceDeclaration> active)
 {
     /// <summary>Null if it shares no namespace, or the other service has no number of replicas.</summary>
-    public int? ReplicasOfHost() => draft.Container.Namespaces?.OfService is { } name && active.TryGetValue(name, out var host) ? ReplicasOf(host)?.Value : null;
+    public int? GetHostReplicas() => draft.Container.Namespaces?.OfService is { } name && active.TryGetValue(name, out var host) ? GetReplicas(host)?.Value : null;
 
     /// <summary>Its own, or shareable if another service uses its IPC namespace.</summary>
-    public LinuxNamespaces? Namespaces() => draft.Container.Namespaces?.Ipc is null && draft.Scope.IpcHosts.Contains(draft.Name)
+    public LinuxNamespaces? BuildNamespaces() => draft.Container.Namespaces?.Ipc is null && draft.Scope.IpcHosts.Contains(draft.Name)
         ? (draft.Container.Namespaces ?? new LinuxNamespaces()) with { Ipc = "shareable" }
         : draft.Container.Namespaces;
 
-    private static ValueWithPosition<int>? ReplicasOf(ServiceDeclaration service) => service.Replicas ?? service.Scale;
+    private static ValueWithPosition<int>? GetReplicas(ServiceDeclaration service) => service.Replicas ?? service.Scale;
 
     /// <param name="volumesAt">Position of the <c>volumes_from</c> that needs the other container.</param>
     public void Check(ContainerSpec container, SourcePosition? volumesAt)
@@ -29,10 +29,10 @@ internal sealed class SidecarMapper(ServiceDeclaration draft, IReadOnlyDictionar
         var log = draft.Scope.Log;
         var hosts = draft.SharesWith.Select(s => s.Service).Append(name).Distinct().ToList();
         if (hosts.Count > 1)
-            log.Error(at, "conflict", $"{draft.Value.Path} shares namespaces or volumes with the containers of {string.Join(" and ", hosts.Select(ComposeProblemCollector.Quote))}, but it can only share with one service.", "Keep one of them.");
+            log.AddError(at, "conflict", $"{draft.Value.Path} shares namespaces or volumes with the containers of {string.Join(" and ", hosts.Select(ComposeProblemCollector.Quote))}, but it can only share with one service.", "Keep one of them.");
         else if (host.Container.Namespaces?.OfService is { } next)
-            log.Error(at, "conflict", $"{draft.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, which itself uses the namespaces of {ComposeProblemCollector.Quote(next)}.", $"Use `service:{next}` directly.");
-        else if (host.Mode != draft.Mode || (ReplicasOf(draft) is { } own && own.Value != (ReplicasOf(host)?.Value ?? 1)))
-            log.Error(at, "conflict", $"{draft.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, so both need the same mode and number of replicas.", "Remove `replicas` from this service, or set the same number for both services.");
+            log.AddError(at, "conflict", $"{draft.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, which itself uses the namespaces of {ComposeProblemCollector.Quote(next)}.", $"Use `service:{next}` directly.");
+        else if (host.Mode != draft.Mode || (GetReplicas(draft) is { } own && own.Value != (GetReplicas(host)?.Value ?? 1)))
+            log.AddError(at, "conflict", $"{draft.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, so both need the same mode and number of replicas.", "Remove `replicas` from this service, or set the same number for both services.");
     }
 }

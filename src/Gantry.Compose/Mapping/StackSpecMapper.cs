@@ -41,69 +41,69 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         BuildDependencyCheck.Check(active, log);
         new LinkAliasValidator(services, log).Run(active);
         WarnOfUnused(top, scope, all.Values);
-        return new StackSpec(stackName, services, UsedNetworks(scope, services), UsedVolumes(scope, services, active.Values))
+        return new StackSpec(stackName, services, GetUsedNetworks(scope, services), GetUsedVolumes(scope, services, active.Values))
         {
-            Secrets = Used(scope.DeclaredSecrets.Values, s => s.Name, SecretsOf(services)),
-            Configs = Used(scope.DeclaredConfigs.Values, c => c.Name, services.SelectMany(s => s.Container.Configs).Select(c => c.Source)),
+            Secrets = FilterUsed(scope.DeclaredSecrets.Values, s => s.Name, GetSecretNames(services)),
+            Configs = FilterUsed(scope.DeclaredConfigs.Values, c => c.Name, services.SelectMany(s => s.Container.Configs).Select(c => c.Source)),
         };
     }
 
-    private Dictionary<string, NetworkSpec> ReadNetworks(YamlValue? section) => Section(section, (entry, value) =>
+    private Dictionary<string, NetworkSpec> ReadNetworks(YamlValue? section) => ReadSection(section, (entry, value) =>
     {
         var spec = NetworkSpecMapper.Read(value);
-        return spec with { Name = Name(entry, value, spec.Name, spec.External, isExclusive: false) };
+        return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: false) };
     });
 
-    private Dictionary<string, VolumeSpec> ReadVolumes(YamlValue? section) => Section(section, (entry, value) =>
+    private Dictionary<string, VolumeSpec> ReadVolumes(YamlValue? section) => ReadSection(section, (entry, value) =>
     {
         var draft = new ImmutableRecordBuilder<VolumeSpec>(new VolumeSpec(""));
         VolumeSpecMapper.Table.Read(value, draft);
         var spec = VolumeSpecMapper.WithHostPath(draft.Value, value, bundle);
-        return spec with { Name = Name(entry, value, spec.Name, spec.External, isExclusive: true) };
+        return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: true) };
     });
 
-    private Dictionary<string, SecretSpec> ReadSecrets(YamlValue? section) => Section(section, (entry, value) =>
+    private Dictionary<string, SecretSpec> ReadSecrets(YamlValue? section) => ReadSection(section, (entry, value) =>
     {
         var spec = SecretSpecMapper.Read(value);
-        return spec with { Name = Name(entry, value, spec.Name, spec.External, isExclusive: false) };
+        return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: false) };
     });
 
-    private Dictionary<string, ConfigSpec> ReadConfigs(YamlValue? section) => Section(section, (entry, value) =>
+    private Dictionary<string, ConfigSpec> ReadConfigs(YamlValue? section) => ReadSection(section, (entry, value) =>
     {
         var spec = ConfigSpecMapper.Read(value);
-        return spec with { Name = Name(entry, value, spec.Name, spec.External, isExclusive: false) };
+        return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: false) };
     });
 
-    private static Dictionary<string, T> Section<T>(YamlValue? section, Func<YamlMappingEntry, YamlValue, T> read)
+    private static Dictionary<string, T> ReadSection<T>(YamlValue? section, Func<YamlMappingEntry, YamlValue, T> read)
     {
         var all = new Dictionary<string, T>(StringComparer.Ordinal);
-        foreach (var (entry, value) in section?.Members() ?? [])
+        foreach (var (entry, value) in section?.ReadMembers() ?? [])
             all[entry.Key] = read(entry, value);
         return all;
     }
 
-    private string Name(YamlMappingEntry entry, YamlValue value, string written, bool isExternal, bool isExclusive)
+    private string ResolveName(YamlMappingEntry entry, YamlValue value, string written, bool isExternal, bool isExclusive)
     {
         if (isExternal)
             ExternalResourceMapper.CheckNothingElse(value, isExclusive);
         if (!ResourceNameValidator.IsEngineName(entry.Key))
-            log.Error(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid name: use letters, digits and _ . - and start with a letter or digit.");
+            log.AddError(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid name: use letters, digits and _ . - and start with a letter or digit.");
         return written.Length > 0 ? written : isExternal ? entry.Key : $"{stackName}_{entry.Key}";
     }
 
     private Dictionary<string, ServiceDeclaration> ReadServices(YamlValue? section, DeclaredStackResources scope)
     {
         var services = new Dictionary<string, ServiceDeclaration>(StringComparer.Ordinal);
-        foreach (var (entry, value) in section?.Members() ?? [])
+        foreach (var (entry, value) in section?.ReadMembers() ?? [])
         {
             if (IsMisplacedKey(entry))
             {
-                log.Error(entry.KeyPosition, "wrong_indentation", $"{ComposeProblemCollector.Quote(entry.Key)} is read as the name of a service, because it is directly under `services`.", "It is a key of a service: indent it under its service.");
+                log.AddError(entry.KeyPosition, "wrong_indentation", $"{ComposeProblemCollector.Quote(entry.Key)} is read as the name of a service, because it is directly under `services`.", "It is a key of a service: indent it under its service.");
                 continue;
             }
 
             if (!ResourceNameValidator.IsServiceName(entry.Key))
-                log.Error(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid service name: use up to 63 letters, digits and _ . -", $"For example {ResourceNameValidator.Fitting(entry.Key)}.");
+                log.AddError(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid service name: use up to 63 letters, digits and _ . -", $"For example {ResourceNameValidator.SuggestValidName(entry.Key)}.");
             services[entry.Key] = ServiceSectionMapper.Read(entry.Key, value with { Node = value.Node.IsNull ? new YamlNode.Mapping(entry.KeyPosition, []) : value.Node }, scope);
         }
 
@@ -112,32 +112,32 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
 
     // A service may have the same name as a key, but then it contains keys of a service.
     private static bool IsMisplacedKey(YamlMappingEntry entry) =>
-        ServiceSectionMapper.Table.Knows(entry.Key) && entry.Value is not YamlNode.Mapping { Entries.Count: 0 } and not YamlNode.Scalar { IsNull: true }
-        && !(entry.Value is YamlNode.Mapping map && map.Entries.Any(e => ServiceSectionMapper.Table.Knows(e.Key)));
+        ServiceSectionMapper.Table.IsKnown(entry.Key) && entry.Value is not YamlNode.Mapping { Entries.Count: 0 } and not YamlNode.Scalar { IsNull: true }
+        && !(entry.Value is YamlNode.Mapping map && map.Entries.Any(e => ServiceSectionMapper.Table.IsKnown(e.Key)));
 
-    private static List<NetworkSpec> UsedNetworks(DeclaredStackResources scope, IReadOnlyList<ServiceSpec> services)
+    private static List<NetworkSpec> GetUsedNetworks(DeclaredStackResources scope, IReadOnlyList<ServiceSpec> services)
     {
         var used = services.SelectMany(s => s.Container.Networks).Select(n => n.Network).ToHashSet(StringComparer.Ordinal);
-        var implied = scope.Networks.ContainsKey(DeclaredStackResources.DefaultNetwork) ? [] : new[] { new NetworkSpec(scope.FullName(DeclaredStackResources.DefaultNetwork)) };
+        var implied = scope.Networks.ContainsKey(DeclaredStackResources.DefaultNetwork) ? [] : new[] { new NetworkSpec(scope.GetFullName(DeclaredStackResources.DefaultNetwork)) };
         return [.. scope.Networks.Values.Concat(implied).Where(n => used.Contains(n.Name)).DistinctBy(n => n.Name).OrderBy(n => n.Name, StringComparer.Ordinal)];
     }
 
-    private static List<VolumeSpec> UsedVolumes(DeclaredStackResources scope, IReadOnlyList<ServiceSpec> services, IEnumerable<ServiceDeclaration> declared)
+    private static List<VolumeSpec> GetUsedVolumes(DeclaredStackResources scope, IReadOnlyList<ServiceSpec> services, IEnumerable<ServiceDeclaration> declared)
     {
-        var used = services.SelectMany(s => s.Container.VolumeNames()).ToHashSet();
+        var used = services.SelectMany(s => s.Container.GetVolumeNames()).ToHashSet();
         return [.. scope.Volumes.Values.SelectMany(v => VolumeNameMapper.ExpandAll(v, declared)).Where(v => used.Contains(v.Name)).DistinctBy(v => v.Name).OrderBy(v => v.Name, StringComparer.Ordinal)];
     }
 
-    private static IEnumerable<string> SecretsOf(IReadOnlyList<ServiceSpec> services) =>
+    private static IEnumerable<string> GetSecretNames(IReadOnlyList<ServiceSpec> services) =>
         services.SelectMany(s => s.Container.Secrets.Select(g => g.Source).Concat(s.Build?.Secrets.Select(b => b.Source) ?? []).Concat(s.Ingress.Select(r => r.BasicAuth).OfType<string>()));
 
-    private static List<T> Used<T>(IEnumerable<T> declared, Func<T, string> nameOf, IEnumerable<string> sources)
+    private static List<T> FilterUsed<T>(IEnumerable<T> declared, Func<T, string> nameOf, IEnumerable<string> sources)
     {
         var used = sources.ToHashSet(StringComparer.Ordinal);
         return [.. declared.Where(d => used.Contains(nameOf(d))).DistinctBy(nameOf).OrderBy(nameOf, StringComparer.Ordinal)];
     }
 
-    private static IEnumerable<string> NetworksOf(ServiceDeclaration service) =>
+    private static IEnumerable<string> GetNetworkNames(ServiceDeclaration service) =>
         service.Networks?.Select(n => n.Network) ?? (service.NetworkMode is null ? [DeclaredStackResources.DefaultNetwork] : []);
 
     // As in compose, only networks and volumes that a service uses are created. Services of inactive profiles count as
@@ -145,15 +145,15 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
     private void WarnOfUnused(TopLevelSections top, DeclaredStackResources scope, IEnumerable<ServiceDeclaration> services)
     {
         var drafts = services.ToList();
-        var networks = drafts.SelectMany(NetworksOf).ToHashSet(StringComparer.Ordinal);
+        var networks = drafts.SelectMany(GetNetworkNames).ToHashSet(StringComparer.Ordinal);
         var volumes = drafts.SelectMany(s => s.Mounts).Select(m => m.Mount.Source).ToHashSet();
-        foreach (var (entry, _) in top.Networks?.Members() ?? [])
+        foreach (var (entry, _) in top.Networks?.ReadMembers() ?? [])
         {
             if (!networks.Contains(entry.Key))
                 log.Warn(entry.KeyPosition, "unused", $"The network {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created.");
         }
 
-        foreach (var (entry, _) in top.Volumes?.Members() ?? [])
+        foreach (var (entry, _) in top.Volumes?.ReadMembers() ?? [])
         {
             if (scope.Volumes.TryGetValue(entry.Key, out var volume) && !volumes.Contains(volume.Name))
                 log.Warn(entry.KeyPosition, "unused", $"The volume {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created.");

@@ -10,20 +10,20 @@ internal static class UlimitMapper
         "services.*.ulimits.*",
         new Dictionary<string, Action<ImmutableRecordBuilder<Ulimit>, YamlValue>>
         {
-            ["hard"] = static (d, v) => d.Value = d.Value with { Hard = v.Long(least: -1) ?? 0 },
-            ["soft"] = static (d, v) => d.Value = d.Value with { Soft = v.Long(least: -1) ?? 0 },
+            ["hard"] = static (d, v) => d.Value = d.Value with { Hard = v.ReadLong(least: -1) ?? 0 },
+            ["soft"] = static (d, v) => d.Value = d.Value with { Soft = v.ReadLong(least: -1) ?? 0 },
         });
 
     public static List<Ulimit> Read(YamlValue value)
     {
         var limits = new List<Ulimit>();
-        foreach (var (entry, member) in value.Members())
+        foreach (var (entry, member) in value.ReadMembers())
         {
             var draft = new ImmutableRecordBuilder<Ulimit>(new Ulimit(entry.Key, 0, 0));
             Table.Read(member, draft);
             var limit = draft.Value;
             if (limit.Hard != -1 && (limit.Soft == -1 || limit.Soft > limit.Hard))
-                member.Error("bad_ulimit", $"The soft limit of {member.Path} is above its hard limit.");
+                member.ReportError("bad_ulimit", $"The soft limit of {member.Path} is above its hard limit.");
             limits.Add(limit);
         }
 

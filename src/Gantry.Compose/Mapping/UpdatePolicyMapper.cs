@@ -21,9 +21,9 @@ internal static class UpdatePolicyMapper
         ["stop-first"] = UpdateOrder.StopFirst,
     };
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> Update = TableOf("services.*.deploy.update_config", isRollback: false);
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> Update = CreateTable("services.*.deploy.update_config", isRollback: false);
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> Rollback = TableOf("services.*.deploy.rollback_config", isRollback: true);
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> Rollback = CreateTable("services.*.deploy.rollback_config", isRollback: true);
 
     public static UpdatePolicy Read(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> table)
     {
@@ -32,20 +32,20 @@ internal static class UpdatePolicyMapper
         return draft.Value;
     }
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> TableOf(string place, bool isRollback) => new(
+    private static ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> CreateTable(string place, bool isRollback) => new(
         place,
         new Dictionary<string, Action<ImmutableRecordBuilder<UpdatePolicy>, YamlValue>>
         {
-            ["delay"] = static (d, v) => d.Value = d.Value with { Delay = v.Duration() ?? default },
-            ["failure_action"] = (d, v) => d.Value = d.Value with { FailureAction = ActionOf(v, isRollback) },
-            ["max_failure_ratio"] = static (d, v) => d.Value = d.Value with { MaxFailureRatio = Ratio(v) },
-            ["monitor"] = static (d, v) => d.Value = d.Value with { Monitor = v.Duration() },
+            ["delay"] = static (d, v) => d.Value = d.Value with { Delay = v.ReadDuration() ?? default },
+            ["failure_action"] = (d, v) => d.Value = d.Value with { FailureAction = ReadAction(v, isRollback) },
+            ["max_failure_ratio"] = static (d, v) => d.Value = d.Value with { MaxFailureRatio = ReadRatio(v) },
+            ["monitor"] = static (d, v) => d.Value = d.Value with { Monitor = v.ReadDuration() },
             ["order"] = static (d, v) => d.Value = v.TryChoice(Orders, out var order) ? d.Value with { Order = order } : d.Value,
-            ["parallelism"] = static (d, v) => d.Value = d.Value with { Parallelism = v.Int() ?? 1 },
+            ["parallelism"] = static (d, v) => d.Value = d.Value with { Parallelism = v.ReadInt() ?? 1 },
         });
 
     // source: swarmkit manager/orchestrator/update/updater.go
-    private static UpdateFailureAction? ActionOf(YamlValue value, bool isRollback)
+    private static UpdateFailureAction? ReadAction(YamlValue value, bool isRollback)
     {
         if (!value.TryChoice(Actions, out var action))
             return null;
@@ -54,11 +54,11 @@ internal static class UpdatePolicyMapper
         return action;
     }
 
-    private static double Ratio(YamlValue value)
+    private static double ReadRatio(YamlValue value)
     {
         if (value.Node is YamlNode.Scalar scalar && double.TryParse(scalar.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out var ratio) && ratio is >= 0 and <= 1)
             return ratio;
-        value.Error("bad_number", $"{value.Path} must be a number from 0 to 1, but it is {value.Shown}.", "For example 0.1.");
+        value.ReportError("bad_number", $"{value.Path} must be a number from 0 to 1, but it is {value.Shown}.", "For example 0.1.");
         return 0;
     }
 }

@@ -11,9 +11,9 @@ internal static class VolumeSpecMapper
         "volumes.*",
         new Dictionary<string, Action<ImmutableRecordBuilder<VolumeSpec>, YamlValue>>
         {
-            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.WordIfAny() ?? d.Value.Driver },
-            ["driver_opts"] = static (d, v) => d.Value = d.Value with { Options = v.Texts() },
-            ["external"] = static (d, v) => d.Value = d.Value with { External = v.Bool() ?? false },
+            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.ReadOptionalString() ?? d.Value.Driver },
+            ["driver_opts"] = static (d, v) => d.Value = d.Value with { Options = v.ReadStringMap() },
+            ["external"] = static (d, v) => d.Value = d.Value with { External = v.ReadBool() ?? false },
             ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
             ["name"] = static (d, v) => d.Value = d.Value with { Name = VolumeNameMapper.Read(v) ?? d.Value.Name },
         });
@@ -28,7 +28,7 @@ internal static class VolumeSpecMapper
             return volume;
         if (PathNormalizer.Resolve(device, bundle.ProjectDirectory, bundle.Variables.GetValueOrDefault("HOME")) is { } path)
             return volume with { Options = new SortedDictionary<string, string>(volume.Options.ToDictionary(), StringComparer.Ordinal) { ["device"] = path } };
-        value.Error("bad_volume", $"{value.Path}: cannot resolve the path {ComposeProblemCollector.Quote(device)}, because the project directory or HOME is unknown.", "Use an absolute path.");
+        value.ReportError("bad_volume", $"{value.Path}: cannot resolve the path {ComposeProblemCollector.Quote(device)}, because the project directory or HOME is unknown.", "Use an absolute path.");
         return volume;
     }
 

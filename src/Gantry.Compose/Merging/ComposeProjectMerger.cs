@@ -39,8 +39,8 @@ internal sealed class ComposeProjectMerger
             var whole = RelativePathRewriter.FromProject(_longForms.Apply((YamlNode.Mapping)interpolation.Expand(document)), scope.Folder);
 
             // Before extends, because a service may extend one from an included file.
-            whole = extends.Apply(_includes.Apply(whole, scope with { Chain = [.. scope.Chain, .. NameOf(document, scope)] }));
-            merged = merged is null ? _merge.Alone(whole) : _merge.Merge(merged, whole);
+            whole = extends.Apply(_includes.Apply(whole, scope with { Chain = [.. scope.Chain, .. GetDisplayNames(document, scope)] }));
+            merged = merged is null ? _merge.NormalizeDocument(whole) : _merge.Merge(merged, whole);
         }
 
         return _budget.HasNodes && _budget.HasIncludes ? merged : null;
@@ -48,7 +48,7 @@ internal sealed class ComposeProjectMerger
 
     // A compose file has the path that the user typed. If that is not absolute, its base is unknown here, and a cycle
     // is detected one step later.
-    private IEnumerable<string> NameOf(YamlNode.Mapping document, ComposeReadSettings scope)
+    private IEnumerable<string> GetDisplayNames(YamlNode.Mapping document, ComposeReadSettings scope)
     {
         var file = document.Position.File;
         var folder = _bundle.ProjectDirectory?.TrimEnd('/') + "/";
@@ -61,27 +61,27 @@ internal sealed class ComposeProjectMerger
     {
         if (Read(documents, scope) is not { } merged)
             return null;
-        if (!_budget.SpendIncluded(merged))
+        if (!_budget.TryAddIncludedNodes(merged))
         {
-            _log.Error(merged.Position, "yaml_too_large", $"After resolving includes, the files have more than {ComposeExpansionLimits.MaxIncludedNodes:N0} values.");
+            _log.AddError(merged.Position, "yaml_too_large", $"After resolving includes, the files have more than {ComposeExpansionLimits.MaxIncludedNodes:N0} values.");
             return null;
         }
 
-        return PassedThrough(merged, scope);
+        return PassThroughVariables(merged, scope);
     }
 
     // Passes through the values of variables that only the included project has.
-    private YamlNode.Mapping PassedThrough(YamlNode.Mapping document, ComposeReadSettings scope)
+    private YamlNode.Mapping PassThroughVariables(YamlNode.Mapping document, ComposeReadSettings scope)
     {
         if (scope.OwnVariables.Count == 0 || !_interpolates || document.Find("services") is not { Value: YamlNode.Mapping services } section)
             return document;
         var changed = services.Entries.Select(e => e.Value is YamlNode.Mapping service && service.Find("environment") is { Value: YamlNode.Mapping environment } entry
-            ? e with { Value = service.With("environment", entry.KeyPosition, environment with { Entries = [.. environment.Entries.Select(Filled)] }) }
+            ? e with { Value = service.With("environment", entry.KeyPosition, environment with { Entries = [.. environment.Entries.Select(FillValue)] }) }
             : e);
         return document.With("services", section.KeyPosition, services with { Entries = [.. changed] });
 
-        YamlMappingEntry Filled(YamlMappingEntry variable) => variable.Value.IsNull && scope.OwnVariables.TryGetValue(variable.Key, out var value)
-            ? variable with { Value = YamlNode.TextAt(variable.Value.Position, value) }
+        YamlMappingEntry FillValue(YamlMappingEntry variable) => variable.Value.IsNull && scope.OwnVariables.TryGetValue(variable.Key, out var value)
+            ? variable with { Value = YamlNode.CreateText(variable.Value.Position, value) }
             : variable;
     }
 }

@@ -43,7 +43,7 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
         var written = new YamlValue(entry.Value, $"services.{name}.extends", log);
         if (_chain.Contains((file, name)))
         {
-            written.Error("extends_cycle", $"Circular extends between services: {string.Join(" -> ", _chain.Select(c => c.Service).Append(name))}.");
+            written.ReportError("extends_cycle", $"Circular extends between services: {string.Join(" -> ", _chain.Select(c => c.Service).Append(name))}.");
             return null;
         }
 
@@ -61,28 +61,28 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
         if (draft.Service is null)
         {
             if (written.Node is YamlNode.Mapping)
-                written.Error("bad_extends", $"{written.Path} has no service.", "{1} has no service.");
+                written.ReportError("bad_extends", $"{written.Path} has no service.", "{1} has no service.");
             return null;
         }
 
-        if (!budget.HasNodes || Base(services, file, draft, written) is not { } below)
+        if (!budget.HasNodes || ResolveBaseService(services, file, draft, written) is not { } below)
             return null;
 
-        var extended = merge.MergeServices(merge.ServiceAlone(below), service.Without("extends"), $"services.{name}") with { Tag = service.Tag };
+        var extended = merge.MergeServices(merge.NormalizeService(below), service.Without("extends"), $"services.{name}") with { Tag = service.Tag };
 
         // One large base under many services can grow huge, like YAML aliases.
-        if (budget.SpendNodes(extended))
+        if (budget.TryAddNodes(extended))
             return extended;
-        written.Error("yaml_too_large", $"After resolving extends, the services have more than {ComposeExpansionLimits.MaxNodes:N0} values.");
+        written.ReportError("yaml_too_large", $"After resolving extends, the services have more than {ComposeExpansionLimits.MaxNodes:N0} values.");
         return null;
     }
 
-    private YamlNode.Mapping? Base(YamlNode.Mapping services, string file, ExtendsDeclaration draft, YamlValue written)
+    private YamlNode.Mapping? ResolveBaseService(YamlNode.Mapping services, string file, ExtendsDeclaration draft, YamlValue written)
     {
         var (from, others) = (file, services);
         if (draft.File is not null)
         {
-            from = RemoteComposePathDetector.Is(draft.File) ? draft.File : PathNormalizer.Clean(PathNormalizer.Joined(file.Length == 0 ? folder : PathNormalizer.FolderOf(file), draft.File));
+            from = RemoteComposePathDetector.Is(draft.File) ? draft.File : PathNormalizer.Clean(PathNormalizer.Join(file.Length == 0 ? folder : PathNormalizer.GetFolder(file), draft.File));
             if (load(from, written) is not { } document)
                 return null;
             others = document["services"] as YamlNode.Mapping ?? new YamlNode.Mapping(document.Position, []);
@@ -93,8 +93,8 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
             named = new YamlNode.Mapping(named.Position, []);
         if (named is not YamlNode.Mapping service)
         {
-            var near = SpellingAdvisor.Nearest(draft.Service!, others.Entries.Select(e => e.Key));
-            written.Error(
+            var near = SpellingAdvisor.FindNearest(draft.Service!, others.Entries.Select(e => e.Key));
+            written.ReportError(
                 "bad_extends",
                 $"{written.Path} refers to {ComposeProblemCollector.Quote(draft.Service!)}, which is not a service of {(from.Length == 0 ? "this file" : ComposeProblemCollector.Quote(from))}.",
                 near is not null ? $"Did you mean `{near}`?" : $"Services in that file: {(others.Entries.Count == 0 ? "none" : string.Join(", ", others.Entries.Take(MostNamed).Select(e => e.Key)))}.");

@@ -26,51 +26,51 @@ internal sealed class IncludeStage(
             return document;
 
         YamlNode.Mapping? all = null;
-        foreach (var item in new YamlValue(entry.Value, "include", log).Items())
+        foreach (var item in new YamlValue(entry.Value, "include", log).ReadItems())
         {
             var draft = new IncludeDeclaration();
             ExtendsAndIncludeMapper.Include.Read(item, draft);
             if (draft.Paths.Count == 0)
                 CheckPath(item);
-            else if (Project(ReferencedInclude.Of(draft, scope.Folder), item, scope) is { } project)
-                all = all is null ? project : Beside(all, project);
+            else if (LoadProject(ReferencedInclude.FromDeclaration(draft, scope.Folder), item, scope) is { } project)
+                all = all is null ? project : MergeSiblings(all, project);
         }
 
         var own = document.Without("include");
-        return all is null ? own : Under(all, own);
+        return all is null ? own : MergeOverIncluded(all, own);
     }
 
     private static void CheckPath(YamlValue item)
     {
         if (item.Node is YamlNode.Mapping map && map["path"] is null or { IsNull: true })
-            item.Error("no_path", $"{item.Path} has no path.", "Add `path:`.");
+            item.ReportError("no_path", $"{item.Path} has no path.", "Add `path:`.");
         else if (item.Node is not YamlNode.Mapping)
-            item.Mismatch("a path or a mapping with `path:`");
+            item.ReportTypeMismatch("a path or a mapping with `path:`");
     }
 
-    private YamlNode.Mapping? Project(ReferencedInclude include, YamlValue item, ComposeReadSettings scope)
+    private YamlNode.Mapping? LoadProject(ReferencedInclude include, YamlValue item, ComposeReadSettings scope)
     {
         // Already reported; continuing would only take time.
         if (!budget.HasNodes)
             return null;
-        if (!budget.SpendInclude())
+        if (!budget.TryAddInclude())
         {
-            item.Error("too_many_includes", $"Files are included more than {ComposeExpansionLimits.MaxIncludes} times.", "Check whether the same compose file is listed under `include` more than once, directly or through another file.");
+            item.ReportError("too_many_includes", $"Files are included more than {ComposeExpansionLimits.MaxIncludes} times.", "Check whether the same compose file is listed under `include` more than once, directly or through another file.");
             return null;
         }
 
         if (include.Paths.FirstOrDefault(scope.Chain.Contains) is { } again)
         {
-            item.Error("include_cycle", $"Circular includes: {string.Join(" -> ", scope.Chain.SkipWhile(p => p != again).Append(again))}.", "Remove one of these includes.");
+            item.ReportError("include_cycle", $"Circular includes: {string.Join(" -> ", scope.Chain.SkipWhile(p => p != again).Append(again))}.", "Remove one of these includes.");
             return null;
         }
 
-        var added = Variables(include, item, scope);
-        var documents = include.Paths.SelectMany(p => Documents(p, item)).ToList();
-        return documents.Count == 0 ? null : read(documents, new ComposeReadSettings(include.Folder, scope.Variables.Over(added), scope.OwnVariables.Over(added), scope.Chain, IsIncluded: true));
+        var added = LoadVariables(include, item, scope);
+        var documents = include.Paths.SelectMany(p => LoadDocuments(p, item)).ToList();
+        return documents.Count == 0 ? null : read(documents, new ComposeReadSettings(include.Folder, scope.Variables.Merge(added), scope.OwnVariables.Merge(added), scope.Chain, IsIncluded: true));
     }
 
-    private IReadOnlyDictionary<string, string> Variables(ReferencedInclude include, YamlValue item, ComposeReadSettings scope)
+    private IReadOnlyDictionary<string, string> LoadVariables(ReferencedInclude include, YamlValue item, ComposeReadSettings scope)
     {
         var files = new List<BundleFile>();
         foreach (var needed in include.EnvFiles)
@@ -78,25 +78,25 @@ internal sealed class IncludeStage(
             if (bundle.Find(needed.Path) is { } file)
                 files.Add(file);
             else if (needed.IsRequired)
-                item.Error("file_missing", $"Env file {ComposeProblemCollector.Quote(needed.Path)} not found (referenced in {item.Path}).", "Create the file, or correct `env_file:`.");
+                item.ReportError("file_missing", $"Env file {ComposeProblemCollector.Quote(needed.Path)} not found (referenced in {item.Path}).", "Create the file, or correct `env_file:`.");
         }
 
-        var added = IncludedFileVariableResolver.Added(scope.Variables, files, out var problems);
-        log.Errors(problems);
+        var added = IncludedFileVariableResolver.ResolveAdditional(scope.Variables, files, out var problems);
+        log.AddErrors(problems);
         return added;
     }
 
-    private IEnumerable<YamlNode.Mapping> Documents(string path, YamlValue item)
+    private IEnumerable<YamlNode.Mapping> LoadDocuments(string path, YamlValue item)
     {
         if (RemoteComposePathDetector.Is(path))
         {
-            item.Error("remote_file", $"{item.Path} refers to {ComposeProblemCollector.Quote(path)}, but Gantry does not download files.", "Download the file and use its local path.");
+            item.ReportError("remote_file", $"{item.Path} refers to {ComposeProblemCollector.Quote(path)}, but Gantry does not download files.", "Download the file and use its local path.");
             return [];
         }
 
         if (bundle.FindCompose(path) is not { } file)
         {
-            item.Error("file_missing", $"File {ComposeProblemCollector.Quote(path)} not found (referenced in {item.Path}).", "Create the file, or correct the path.");
+            item.ReportError("file_missing", $"File {ComposeProblemCollector.Quote(path)} not found (referenced in {item.Path}).", "Create the file, or correct the path.");
             return [];
         }
 
@@ -114,11 +114,11 @@ internal sealed class IncludeStage(
     /// Combines two included projects: the same object may be included several times, but two different ones with the
     /// same name are an error.
     /// </summary>
-    private YamlNode.Mapping Beside(YamlNode.Mapping first, YamlNode.Mapping second) => Combine(first, second, (section, one, other) =>
+    private YamlNode.Mapping MergeSiblings(YamlNode.Mapping first, YamlNode.Mapping second) => Combine(first, second, (section, one, other) =>
     {
         if (!YamlNodeComparer.AreSame(one.Value, other.Value))
         {
-            log.Error(
+            log.AddError(
                 other.KeyPosition,
                 "include_conflict",
                 $"{section}.{other.Key} conflicts with the definition on line {one.KeyPosition.Line} of {one.KeyPosition.File}, which is also included.",
@@ -129,7 +129,7 @@ internal sealed class IncludeStage(
     });
 
     /// <summary>Merges the including file over the files that it includes.</summary>
-    private YamlNode.Mapping Under(YamlNode.Mapping included, YamlNode.Mapping own) => Combine(own, included, (section, one, other) =>
+    private YamlNode.Mapping MergeOverIncluded(YamlNode.Mapping included, YamlNode.Mapping own) => Combine(own, included, (section, one, other) =>
     {
         if (YamlNodeComparer.AreSame(one.Value, other.Value))
             return one;
@@ -137,11 +137,11 @@ internal sealed class IncludeStage(
             one.KeyPosition,
             "include_overridden",
             $"{section}.{one.Key} is also defined on line {other.KeyPosition.Line} of the included file {other.KeyPosition.File}; the definition here takes precedence.");
-        var merged = merge.Merge(merge.Alone(Alone(section, other)), Alone(section, one));
+        var merged = merge.Merge(merge.NormalizeDocument(WrapInSection(section, other)), WrapInSection(section, one));
         return merged[section] is YamlNode.Mapping { Entries: [{ } only] } ? only : one;
     });
 
-    private static YamlNode.Mapping Alone(string section, YamlMappingEntry entry) =>
+    private static YamlNode.Mapping WrapInSection(string section, YamlMappingEntry entry) =>
         new(entry.KeyPosition, [new YamlMappingEntry(section, entry.KeyPosition, new YamlNode.Mapping(entry.KeyPosition, [entry]))]);
 
     private static YamlNode.Mapping Combine(YamlNode.Mapping into, YamlNode.Mapping from, Func<string, YamlMappingEntry, YamlMappingEntry, YamlMappingEntry> settle)

@@ -26,54 +26,54 @@ internal static class MergeRules
         ["services.*.sysctls"] = new MergeRule.KeyValueList(),
         ["networks.*.labels"] = new MergeRule.KeyValueList(),
         ["volumes.*.labels"] = new MergeRule.KeyValueList(),
-        ["services.*.build.platform"] = new MergeRule.KeyedList(Text),
-        ["services.*.build.platforms"] = new MergeRule.KeyedList(Text),
-        ["services.*.build.tags"] = new MergeRule.KeyedList(Text),
-        ["services.*.cap_add"] = new MergeRule.KeyedList(Text),
-        ["services.*.cap_drop"] = new MergeRule.KeyedList(Text),
-        ["services.*.configs"] = new MergeRule.KeyedList(n => Grant(n, "/")),
-        ["services.*.devices"] = new MergeRule.KeyedList(Device),
-        ["services.*.dns"] = new MergeRule.KeyedList(Text),
-        ["services.*.dns_opt"] = new MergeRule.KeyedList(Text),
-        ["services.*.dns_search"] = new MergeRule.KeyedList(Text),
-        ["services.*.env_file"] = new MergeRule.KeyedList(n => Member(n, "path")),
-        ["services.*.expose"] = new MergeRule.KeyedList(Text),
-        ["services.*.extra_hosts"] = new MergeRule.KeyedList(Text),
-        ["services.*.links"] = new MergeRule.KeyedList(n => Text(n)?.Split('=')[0]),
-        ["services.*.networks.*.aliases"] = new MergeRule.KeyedList(Text),
-        ["services.*.networks.*.link_local_ips"] = new MergeRule.KeyedList(Text),
-        ["services.*.ports"] = new MergeRule.KeyedList(Port),
-        ["services.*.profiles"] = new MergeRule.KeyedList(Text),
-        ["services.*.secrets"] = new MergeRule.KeyedList(n => Grant(n, "/run/secrets/")),
-        ["services.*.tmpfs"] = new MergeRule.KeyedList(n => Text(n)?.Split(':')[0]),
-        ["services.*.volumes"] = new MergeRule.KeyedList(n => Member(n, "target")?.TrimEnd('/')),
-        ["networks.*.ipam.config"] = new MergeRule.KeyedList(n => Member(n, "subnet"), MergesItems: true),
+        ["services.*.build.platform"] = new MergeRule.KeyedList(GetText),
+        ["services.*.build.platforms"] = new MergeRule.KeyedList(GetText),
+        ["services.*.build.tags"] = new MergeRule.KeyedList(GetText),
+        ["services.*.cap_add"] = new MergeRule.KeyedList(GetText),
+        ["services.*.cap_drop"] = new MergeRule.KeyedList(GetText),
+        ["services.*.configs"] = new MergeRule.KeyedList(n => GetGrantKey(n, "/")),
+        ["services.*.devices"] = new MergeRule.KeyedList(GetDeviceKey),
+        ["services.*.dns"] = new MergeRule.KeyedList(GetText),
+        ["services.*.dns_opt"] = new MergeRule.KeyedList(GetText),
+        ["services.*.dns_search"] = new MergeRule.KeyedList(GetText),
+        ["services.*.env_file"] = new MergeRule.KeyedList(n => GetMemberText(n, "path")),
+        ["services.*.expose"] = new MergeRule.KeyedList(GetText),
+        ["services.*.extra_hosts"] = new MergeRule.KeyedList(GetText),
+        ["services.*.links"] = new MergeRule.KeyedList(n => GetText(n)?.Split('=')[0]),
+        ["services.*.networks.*.aliases"] = new MergeRule.KeyedList(GetText),
+        ["services.*.networks.*.link_local_ips"] = new MergeRule.KeyedList(GetText),
+        ["services.*.ports"] = new MergeRule.KeyedList(GetPortKey),
+        ["services.*.profiles"] = new MergeRule.KeyedList(GetText),
+        ["services.*.secrets"] = new MergeRule.KeyedList(n => GetGrantKey(n, "/run/secrets/")),
+        ["services.*.tmpfs"] = new MergeRule.KeyedList(n => GetText(n)?.Split(':')[0]),
+        ["services.*.volumes"] = new MergeRule.KeyedList(n => GetMemberText(n, "target")?.TrimEnd('/')),
+        ["networks.*.ipam.config"] = new MergeRule.KeyedList(n => GetMemberText(n, "subnet"), MergesItems: true),
     };
 
-    private static string? Text(YamlNode node) => (node as YamlNode.Scalar)?.Text;
+    private static string? GetText(YamlNode node) => (node as YamlNode.Scalar)?.Text;
 
-    private static string? Member(YamlNode node, string key) => node is YamlNode.Mapping map && map[key] is YamlNode.Scalar scalar ? scalar.Text : null;
+    private static string? GetMemberText(YamlNode node, string key) => node is YamlNode.Mapping map && map[key] is YamlNode.Scalar scalar ? scalar.Text : null;
 
-    private static string? Port(YamlNode node)
+    private static string? GetPortKey(YamlNode node)
     {
         if (node is not YamlNode.Mapping)
             return null;
-        var protocol = Member(node, "protocol") ?? "tcp";
-        return $"{Member(node, "host_ip") ?? "0.0.0.0"}|{Member(node, "target")}|{Member(node, "published")}|{protocol.ToLowerInvariant()}";
+        var protocol = GetMemberText(node, "protocol") ?? "tcp";
+        return $"{GetMemberText(node, "host_ip") ?? "0.0.0.0"}|{GetMemberText(node, "target")}|{GetMemberText(node, "published")}|{protocol.ToLowerInvariant()}";
     }
 
-    private static string? Grant(YamlNode node, string folder)
+    private static string? GetGrantKey(YamlNode node, string folder)
     {
-        if ((Text(node) ?? Member(node, "source")) is not { } source)
+        if ((GetText(node) ?? GetMemberText(node, "source")) is not { } source)
             return null;
-        var target = Member(node, "target") ?? source;
+        var target = GetMemberText(node, "target") ?? source;
         return target.StartsWith('/') ? target : folder + target;
     }
 
-    private static string? Device(YamlNode node)
+    private static string? GetDeviceKey(YamlNode node)
     {
-        if (Text(node) is not { } text)
-            return Member(node, "target");
+        if (GetText(node) is not { } text)
+            return GetMemberText(node, "target");
         var fields = text.Split(':');
         return fields.Length > 1 ? fields[1] : fields[0];
     }

@@ -19,47 +19,47 @@ internal static class RelativePathRewriter
     {
         if (folder == ".")
             return document;
-        document = MoveEach(document, "services", service =>
+        document = RebaseSection(document, "services", service =>
         {
-            service = MoveItems(service, "env_file", f => MoveMember(f, "path", folder));
-            service = MoveItems(service, "label_file", f => Move(f, folder));
-            service = service.Find("build") is { Value: YamlNode.Mapping build } entry ? service.With("build", entry.KeyPosition, MoveBuild(build, folder)) : service;
-            return MoveItems(service, "volumes", m => IsBind(m) ? MoveMember(m, "source", folder) : m);
+            service = RebaseItems(service, "env_file", f => RebaseMember(f, "path", folder));
+            service = RebaseItems(service, "label_file", f => Rebase(f, folder));
+            service = service.Find("build") is { Value: YamlNode.Mapping build } entry ? service.With("build", entry.KeyPosition, RebaseBuild(build, folder)) : service;
+            return RebaseItems(service, "volumes", m => IsBind(m) ? RebaseMember(m, "source", folder) : m);
         });
-        document = MoveEach(document, "secrets", s => (YamlNode.Mapping)MoveMember(s, "file", folder));
-        document = MoveEach(document, "configs", c => (YamlNode.Mapping)MoveMember(c, "file", folder));
-        return MoveEach(document, "volumes", volume => volume.Find("driver_opts") is { Value: YamlNode.Mapping options } entry && IsBindOption(options)
-            ? volume.With("driver_opts", entry.KeyPosition, MoveMember(options, "device", folder))
+        document = RebaseSection(document, "secrets", s => (YamlNode.Mapping)RebaseMember(s, "file", folder));
+        document = RebaseSection(document, "configs", c => (YamlNode.Mapping)RebaseMember(c, "file", folder));
+        return RebaseSection(document, "volumes", volume => volume.Find("driver_opts") is { Value: YamlNode.Mapping options } entry && IsBindOption(options)
+            ? volume.With("driver_opts", entry.KeyPosition, RebaseMember(options, "device", folder))
             : volume);
     }
 
     // source: compose-go paths/resolve.go; in a build, `dockerfile` is relative to its context.
-    private static YamlNode.Mapping MoveBuild(YamlNode.Mapping build, string folder)
+    private static YamlNode.Mapping RebaseBuild(YamlNode.Mapping build, string folder)
     {
         if (build.Find("context") is { } context)
-            build = build.With("context", context.KeyPosition, MoveContext(context.Value, folder));
+            build = build.With("context", context.KeyPosition, RebaseContext(context.Value, folder));
         if (build.Find("additional_contexts") is { Value: YamlNode.Mapping contexts } further)
-            build = build.With("additional_contexts", further.KeyPosition, contexts with { Entries = [.. contexts.Entries.Select(e => e with { Value = MoveContext(e.Value, folder) })] });
+            build = build.With("additional_contexts", further.KeyPosition, contexts with { Entries = [.. contexts.Entries.Select(e => e with { Value = RebaseContext(e.Value, folder) })] });
         if (build.Find("ssh") is { Value: YamlNode.Mapping keys } ssh)
-            build = build.With("ssh", ssh.KeyPosition, keys with { Entries = [.. keys.Entries.Select(e => e with { Value = Move(e.Value, folder) })] });
-        return MoveItems(build, "ssh", k => MoveKey(k, folder));
+            build = build.With("ssh", ssh.KeyPosition, keys with { Entries = [.. keys.Entries.Select(e => e with { Value = Rebase(e.Value, folder) })] });
+        return RebaseItems(build, "ssh", k => RebaseSshKey(k, folder));
     }
 
-    private static YamlNode MoveContext(YamlNode node, string folder) =>
-        node is YamlNode.Scalar { Text: var text } && (RemoteComposePathDetector.Is(text) || BuildSpec.ServiceOf(text) is not null) ? node : Move(node, folder);
+    private static YamlNode RebaseContext(YamlNode node, string folder) =>
+        node is YamlNode.Scalar { Text: var text } && (RemoteComposePathDetector.Is(text) || BuildSpec.GetContextService(text) is not null) ? node : Rebase(node, folder);
 
     // ID=PATH; without a path it refers to the SSH agent.
-    private static YamlNode MoveKey(YamlNode node, string folder) =>
-        node is YamlNode.Scalar { Text: var text } scalar && text.IndexOf('=') is > 0 and var sign && Move(scalar with { Text = text[(sign + 1)..] }, folder) is YamlNode.Scalar path
+    private static YamlNode RebaseSshKey(YamlNode node, string folder) =>
+        node is YamlNode.Scalar { Text: var text } scalar && text.IndexOf('=') is > 0 and var sign && Rebase(scalar with { Text = text[(sign + 1)..] }, folder) is YamlNode.Scalar path
             ? scalar with { Text = text[..(sign + 1)] + path.Text }
             : node;
 
-    private static YamlNode.Mapping MoveEach(YamlNode.Mapping document, string section, Func<YamlNode.Mapping, YamlNode.Mapping> move) =>
+    private static YamlNode.Mapping RebaseSection(YamlNode.Mapping document, string section, Func<YamlNode.Mapping, YamlNode.Mapping> move) =>
         document.Find(section) is { Value: YamlNode.Mapping members } entry
             ? document.With(section, entry.KeyPosition, members with { Entries = [.. members.Entries.Select(e => e.Value is YamlNode.Mapping map ? e with { Value = move(map) } : e)] })
             : document;
 
-    private static YamlNode.Mapping MoveItems(YamlNode.Mapping service, string key, Func<YamlNode, YamlNode> move) =>
+    private static YamlNode.Mapping RebaseItems(YamlNode.Mapping service, string key, Func<YamlNode, YamlNode> move) =>
         service.Find(key) is { Value: YamlNode.Sequence list } entry
             ? service.With(key, entry.KeyPosition, list with { Items = [.. list.Items.Select(move)] })
             : service;
@@ -69,15 +69,15 @@ internal static class RelativePathRewriter
     private static bool IsBindOption(YamlNode.Mapping options) =>
         options["o"] is YamlNode.Scalar { Text: var text } && VolumeSpecMapper.IsBind(text);
 
-    private static YamlNode MoveMember(YamlNode node, string key, string folder) =>
-        node is YamlNode.Mapping map && map.Find(key) is { } entry ? map.With(key, entry.KeyPosition, Move(entry.Value, folder)) : node;
+    private static YamlNode RebaseMember(YamlNode node, string key, string folder) =>
+        node is YamlNode.Mapping map && map.Find(key) is { } entry ? map.With(key, entry.KeyPosition, Rebase(entry.Value, folder)) : node;
 
-    private static YamlNode Move(YamlNode node, string folder)
+    private static YamlNode Rebase(YamlNode node, string folder)
     {
         // A variable that is not replaced may contain an absolute path.
         if (node is not YamlNode.Scalar { Text: { Length: > 0 } path } scalar || path.StartsWith('/') || path.StartsWith('$') || path.StartsWith('~') || path.Contains('\\'))
             return node;
-        var moved = PathNormalizer.Joined(folder, path);
+        var moved = PathNormalizer.Join(folder, path);
         return scalar with { Text = moved.Length == 0 ? "." : VolumeNormalizer.IsHostPath(moved) ? moved : "./" + moved };
     }
 }

@@ -9,9 +9,9 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
     /// Applies the merge rules within one document: removes <c>!reset</c> members, and in lists with unique items a
     /// later duplicate replaces the earlier one.
     /// </summary>
-    public YamlNode.Mapping Alone(YamlNode.Mapping document) => (YamlNode.Mapping)Settle(document, ComposeKeyPathPattern.Root);
+    public YamlNode.Mapping NormalizeDocument(YamlNode.Mapping document) => (YamlNode.Mapping)Normalize(document, ComposeKeyPathPattern.Root);
 
-    public YamlNode.Mapping ServiceAlone(YamlNode.Mapping service) => SettleMap(service, "services.*");
+    public YamlNode.Mapping NormalizeService(YamlNode.Mapping service) => NormalizeMapping(service, "services.*");
 
     public YamlNode.Mapping Merge(YamlNode.Mapping earlier, YamlNode.Mapping later) => MergeMaps(earlier, later, ComposeKeyPathPattern.Root, "");
 
@@ -30,13 +30,13 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
         var removed = new HashSet<string>(StringComparer.Ordinal);
         foreach (var entry in later.Entries)
         {
-            var child = ComposeKeyPathPattern.Child(pattern, entry.Key);
+            var child = ComposeKeyPathPattern.GetChild(pattern, entry.Key);
             if (entry.Value.Tag is MergeTag.Reset)
                 removed.Add(entry.Key);
             else if (!places.TryGetValue(entry.Key, out var place))
-                entries.Add(entry with { Value = Settle(entry.Value, child) });
+                entries.Add(entry with { Value = Normalize(entry.Value, child) });
             else if (arePairs && entry.Value.IsNull)
-                entries[place] = entry with { Value = Settle(entry.Value, child) };
+                entries[place] = entry with { Value = Normalize(entry.Value, child) };
             else
                 entries[place] = entry with { Value = MergeNodes(entries[place].Value, entry.Value, child, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}") };
         }
@@ -51,18 +51,18 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
             return earlier;
         var rule = MergeRules.ByPlace.GetValueOrDefault(pattern);
         if (earlier.IsNull || later.Tag is MergeTag.Override || rule is MergeRule.Replace)
-            return Settle(later, pattern);
+            return Normalize(later, pattern);
 
         switch (earlier, later)
         {
             case (YamlNode.Mapping from, YamlNode.Mapping to):
-                return rule is MergeRule.SameDriver && HaveOtherDrivers(from, to) ? Settle(to, pattern) : MergeMaps(from, to, pattern, path);
+                return rule is MergeRule.SameDriver && HaveOtherDrivers(from, to) ? Normalize(to, pattern) : MergeMaps(from, to, pattern, path);
             case (YamlNode.Sequence from, YamlNode.Sequence to):
-                return Settle(to with { Items = [.. from.Items, .. to.Items] }, pattern);
+                return Normalize(to with { Items = [.. from.Items, .. to.Items] }, pattern);
             case (YamlNode.Scalar, YamlNode.Scalar):
                 return later;
             default:
-                log.Error(
+                log.AddError(
                     later.Position,
                     "merge_conflict",
                     $"Cannot override {path}: it is {earlier.KindName} on line {earlier.Position.Line} of {earlier.Position.File}, and {later.KindName} here.",
@@ -74,20 +74,20 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
     private static bool HaveOtherDrivers(YamlNode.Mapping earlier, YamlNode.Mapping later) =>
         earlier["driver"] is YamlNode.Scalar from && later["driver"] is YamlNode.Scalar to && from.Text != to.Text;
 
-    private YamlNode Settle(YamlNode node, string pattern) => node switch
+    private YamlNode Normalize(YamlNode node, string pattern) => node switch
     {
-        YamlNode.Mapping map => SettleMap(map, pattern),
-        YamlNode.Sequence list => SettleList(list, pattern),
+        YamlNode.Mapping map => NormalizeMapping(map, pattern),
+        YamlNode.Sequence list => NormalizeList(list, pattern),
         _ => node.Tag is MergeTag.None ? node : node with { Tag = MergeTag.None },
     };
 
-    private YamlNode.Mapping SettleMap(YamlNode.Mapping map, string pattern)
+    private YamlNode.Mapping NormalizeMapping(YamlNode.Mapping map, string pattern)
     {
         var entries = new List<YamlMappingEntry>(map.Entries.Count);
         var isChanged = map.Tag is not MergeTag.None;
         foreach (var entry in map.Entries)
         {
-            var value = Settle(entry.Value, ComposeKeyPathPattern.Child(pattern, entry.Key));
+            var value = Normalize(entry.Value, ComposeKeyPathPattern.GetChild(pattern, entry.Key));
             isChanged |= !ReferenceEquals(value, entry.Value) || entry.Value.Tag is MergeTag.Reset;
             if (entry.Value.Tag is not MergeTag.Reset)
                 entries.Add(ReferenceEquals(value, entry.Value) ? entry : entry with { Value = value });
@@ -96,7 +96,7 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
         return isChanged ? map with { Entries = entries, Tag = MergeTag.None } : map;
     }
 
-    private YamlNode.Sequence SettleList(YamlNode.Sequence list, string pattern)
+    private YamlNode.Sequence NormalizeList(YamlNode.Sequence list, string pattern)
     {
         var unique = MergeRules.ByPlace.GetValueOrDefault(pattern) as MergeRule.KeyedList;
         var items = new List<YamlNode>(list.Items.Count);

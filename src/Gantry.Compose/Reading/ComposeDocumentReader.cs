@@ -16,7 +16,7 @@ internal static class ComposeDocumentReader
             return null;
         var others = read.Where(d => d is not YamlNode.Mapping && !d.IsNull).ToList();
         foreach (var other in others)
-            log.Error(other.Position, "wrong_type", $"A compose file must be a mapping, but this one is {other.KindName}.", "It must start with `services:`.");
+            log.AddError(other.Position, "wrong_type", $"A compose file must be a mapping, but this one is {other.KindName}.", "It must start with `services:`.");
         return others.Count == 0 ? [.. read.OfType<YamlNode.Mapping>()] : null;
     }
 }

@@ -23,7 +23,7 @@ internal static class ComposeKeyPathPattern
         "services.*.models",
     ];
 
-    public static string Child(string pattern, string key)
+    public static string GetChild(string pattern, string key)
     {
         if (pattern.Length == 0)
             return key;
@@ -31,7 +31,7 @@ internal static class ComposeKeyPathPattern
     }
 
     /// <summary>Returns all parents of these places, so that a tree walk can skip everything else.</summary>
-    public static HashSet<string> Above(IEnumerable<string> patterns)
+    public static HashSet<string> GetAncestors(IEnumerable<string> patterns)
     {
         var above = new HashSet<string>(StringComparer.Ordinal) { Root };
         foreach (var pattern in patterns)

@@ -22,11 +22,11 @@ internal abstract record YamlNode
         _ => "text",
     };
 
-    public static Scalar TextAt(SourcePosition at, string text) => new(at, text, ScalarKind.Text);
+    public static Scalar CreateText(SourcePosition at, string text) => new(at, text, ScalarKind.Text);
 
-    public static Scalar FlagAt(SourcePosition at, bool value) => new(at, value ? "true" : "false", ScalarKind.Bool);
+    public static Scalar CreateBool(SourcePosition at, bool value) => new(at, value ? "true" : "false", ScalarKind.Bool);
 
-    public static Scalar NullAt(SourcePosition at) => new(at, "", ScalarKind.Null);
+    public static Scalar CreateNull(SourcePosition at) => new(at, "", ScalarKind.Null);
 
     /// <param name="Text">As written, without quotes.</param>
     internal sealed record Scalar(SourcePosition Position, string Text, ScalarKind Kind) : YamlNode(Position);

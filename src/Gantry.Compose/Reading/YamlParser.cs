@@ -35,46 +35,46 @@ internal sealed class YamlParser
                     new SourcePosition(file, 1, 1), "yaml_too_large", $"The file is larger than {YamlSizeLimits.MaxFileBytes / (1024 * 1024)} MiB.");
             }
 
-            return new YamlParser(file, text).Documents();
+            return new YamlParser(file, text).ParseDocuments();
         }
         catch (InvalidYamlException refused)
         {
-            log.Error(refused.At, refused.Code, refused.Message, refused.Hint);
+            log.AddError(refused.At, refused.Code, refused.Message, refused.Hint);
         }
         catch (YamlException e)
         {
             var at = new SourcePosition(file, (int)Math.Max(1, e.Start.Line), (int)Math.Max(1, e.Start.Column));
-            if (YamlSyntaxAdvisor.TabIn(text, at) is { } tab)
-                log.Error(tab, "yaml_syntax", "Invalid YAML: the line starts with a tab.", "YAML does not allow tabs for indentation; use spaces.");
+            if (YamlSyntaxAdvisor.FindTab(text, at) is { } tab)
+                log.AddError(tab, "yaml_syntax", "Invalid YAML: the line starts with a tab.", "YAML does not allow tabs for indentation; use spaces.");
             else
-                log.Error(at, "yaml_syntax", $"Invalid YAML: {Sentence(e)}", YamlSyntaxAdvisor.For(text, at.Line, e.Message));
+                log.AddError(at, "yaml_syntax", $"Invalid YAML: {FormatMessage(e)}", YamlSyntaxAdvisor.Suggest(text, at.Line, e.Message));
         }
         catch (EncoderFallbackException e)
         {
-            log.Error(PositionAt(file, text, e.Index), "yaml_syntax", "Invalid YAML: incomplete Unicode character.", "Save the file as UTF-8.");
+            log.AddError(GetPositionAt(file, text, e.Index), "yaml_syntax", "Invalid YAML: incomplete Unicode character.", "Save the file as UTF-8.");
         }
         catch (Exception e) when (e is ArgumentException or InvalidOperationException or FormatException or OverflowException)
         {
             // The YAML library throws these for some malformed texts, for example an escape beyond Unicode.
-            log.Error(new SourcePosition(file, 1, 1), "yaml_syntax", $"Invalid YAML: {e.Message}");
+            log.AddError(new SourcePosition(file, 1, 1), "yaml_syntax", $"Invalid YAML: {e.Message}");
         }
 
         return null;
     }
 
-    private static SourcePosition PositionAt(string file, string text, int index)
+    private static SourcePosition GetPositionAt(string file, string text, int index)
     {
         var before = text.AsSpan(0, index);
         return new SourcePosition(file, before.Count('\n') + 1, index - before.LastIndexOf('\n'));
     }
 
-    private static string Sentence(YamlException e)
+    private static string FormatMessage(YamlException e)
     {
         var message = e.Message.TrimEnd();
         return message.EndsWith('.') ? message : message + ".";
     }
 
-    private List<YamlNode> Documents()
+    private List<YamlNode> ParseDocuments()
     {
         var documents = new List<YamlNode>();
         while (_parser.MoveNext())
@@ -82,7 +82,7 @@ internal sealed class YamlParser
             if (_parser.Current is not DocumentStart)
                 continue;
 
-            _budget.SpendDocument(PositionOf(_parser.Current));
+            _budget.CountDocument(GetPosition(_parser.Current));
 
             // Anchors are valid only within their document.
             _anchors.Clear();
@@ -97,7 +97,7 @@ internal sealed class YamlParser
     private YamlNode ReadNode(int depth)
     {
         var parsed = _parser.Current ?? throw new InvalidOperationException("unexpected end of the file");
-        var at = PositionOf(parsed);
+        var at = GetPosition(parsed);
         YamlSizeLimits.CheckDepth(depth, at);
         if (parsed is AnchorAlias alias)
             return Expand(alias, at);
@@ -109,8 +109,8 @@ internal sealed class YamlParser
             _anchors[name] = AnchoredNode.Open;
 
         var (nodes, characters) = (_budget.Nodes, _budget.Characters);
-        _budget.Spend(1, 0, at);
-        var tag = YamlTagParser.MergeTagOf(node, at);
+        _budget.Consume(1, 0, at);
+        var tag = YamlTagParser.ParseMergeTag(node, at);
         YamlNode read = node switch
         {
             Scalar scalar => ReadScalar(scalar, at),
@@ -131,21 +131,21 @@ internal sealed class YamlParser
         if (anchored.Node is not { } node)
             throw new InvalidYamlException(at, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} is used inside its own anchor.");
 
-        _budget.SpendAlias(at);
-        _budget.Spend(anchored.Nodes, anchored.Characters, at);
+        _budget.CountAlias(at);
+        _budget.Consume(anchored.Nodes, anchored.Characters, at);
         return node;
     }
 
     private YamlNode.Scalar ReadScalar(Scalar scalar, SourcePosition at)
     {
-        _budget.Spend(0, scalar.Value.Length, at);
-        return new YamlNode.Scalar(at, YamlTagParser.TextOf(scalar, at), YamlTagParser.KindOf(scalar, at));
+        _budget.Consume(0, scalar.Value.Length, at);
+        return new YamlNode.Scalar(at, YamlTagParser.GetText(scalar, at), YamlTagParser.ResolveKind(scalar, at));
     }
 
     private YamlNode.Sequence ReadList(SourcePosition at, int depth)
     {
         var items = new List<YamlNode>();
-        while (Next() is not SequenceEnd)
+        while (ReadNext() is not SequenceEnd)
             items.Add(ReadNode(depth + 1));
         return new YamlNode.Sequence(at, items);
     }
@@ -155,11 +155,11 @@ internal sealed class YamlParser
         var entries = new List<YamlMappingEntry>();
         var keys = new Dictionary<string, SourcePosition>(StringComparer.Ordinal);
         var merged = new List<YamlNode.Mapping>();
-        while (Next() is var parsed and not MappingEnd)
+        while (ReadNext() is var parsed and not MappingEnd)
         {
-            var keyAt = PositionOf(parsed);
+            var keyAt = GetPosition(parsed);
             var isMerge = YamlTagParser.IsMergeKey(parsed);
-            var key = isMerge ? YamlNode.TextAt(keyAt, "<<") : ReadKey(depth, keyAt);
+            var key = isMerge ? YamlNode.CreateText(keyAt, "<<") : ReadKey(depth, keyAt);
             if (!keys.TryAdd(key.Text, keyAt))
             {
                 throw new InvalidYamlException(
@@ -169,10 +169,10 @@ internal sealed class YamlParser
                     "Remove one of them, or merge their values.");
             }
 
-            Next();
+            ReadNext();
             var value = ReadNode(depth + 1);
             if (isMerge)
-                merged.AddRange(MapsOf(value, keyAt));
+                merged.AddRange(GetMergeSources(value, keyAt));
             else
                 entries.Add(new YamlMappingEntry(key.Text, keyAt, value));
         }
@@ -195,17 +195,17 @@ internal sealed class YamlParser
         var other => throw new InvalidYamlException(at, "yaml_key", $"Keys must be strings, but this one is {other.KindName}."),
     };
 
-    private static IEnumerable<YamlNode.Mapping> MapsOf(YamlNode value, SourcePosition at) => value switch
+    private static IEnumerable<YamlNode.Mapping> GetMergeSources(YamlNode value, SourcePosition at) => value switch
     {
         YamlNode.Mapping map => [map],
         YamlNode.Sequence list when list.Items.All(i => i is YamlNode.Mapping) => list.Items.Cast<YamlNode.Mapping>(),
         _ => throw new InvalidYamlException(at, "yaml_merge", $"'<<' takes a mapping or a list of mappings, but this is {value.KindName}."),
     };
 
-    private ParsingEvent Next() =>
+    private ParsingEvent ReadNext() =>
         _parser.MoveNext() && _parser.Current is { } parsed ? parsed : throw new InvalidOperationException("unexpected end of the file");
 
-    private SourcePosition PositionOf(ParsingEvent parsed) => new(_file, (int)parsed.Start.Line, (int)parsed.Start.Column);
+    private SourcePosition GetPosition(ParsingEvent parsed) => new(_file, (int)parsed.Start.Line, (int)parsed.Start.Column);
 
     /// <param name="Node">Null while the anchored node is still being read.</param>
     private sealed record AnchoredNode(YamlNode? Node, int Nodes, long Characters)

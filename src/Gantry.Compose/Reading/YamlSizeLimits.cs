@@ -31,19 +31,19 @@ internal sealed class YamlSizeLimits
             throw new InvalidYamlException(at, "yaml_too_deep", $"Lists and mappings are nested more than {MaxDepth} deep.");
     }
 
-    public void SpendAlias(SourcePosition at)
+    public void CountAlias(SourcePosition at)
     {
         if (++_aliases > MaxAliases)
             throw new InvalidYamlException(at, "yaml_too_large", $"The file has more than {MaxAliases:N0} YAML aliases (*name).");
     }
 
-    public void SpendDocument(SourcePosition at)
+    public void CountDocument(SourcePosition at)
     {
         if (++_documents > MaxDocuments)
             throw new InvalidYamlException(at, "yaml_too_large", $"The file has more than {MaxDocuments} documents.");
     }
 
-    public void Spend(int nodes, long characters, SourcePosition at)
+    public void Consume(int nodes, long characters, SourcePosition at)
     {
         Nodes += nodes;
         Characters += characters;

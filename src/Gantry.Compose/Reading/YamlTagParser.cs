@@ -10,7 +10,7 @@ internal static partial class YamlTagParser
 {
     private const string Core = "tag:yaml.org,2002:";
 
-    public static MergeTag MergeTagOf(NodeEvent node, SourcePosition at) => NameOf(node) switch
+    public static MergeTag ParseMergeTag(NodeEvent node, SourcePosition at) => GetTagName(node) switch
     {
         null => MergeTag.None,
         "!reset" => MergeTag.Reset,
@@ -22,12 +22,12 @@ internal static partial class YamlTagParser
         var name => throw new InvalidYamlException(
             at,
             "yaml_tag",
-            $"The tag {ComposeProblemCollector.Quote(Shown(name))} is not allowed here.",
+            $"The tag {ComposeProblemCollector.Quote(FormatTag(name))} is not allowed here.",
             "Compose files support !reset and !override; remove any other tag."),
     };
 
     /// <summary>Says whether a key merges mappings. Go's YAML writer tags it: <c>!!merge &lt;&lt;</c>.</summary>
-    public static bool IsMergeKey(ParsingEvent key) => key is Scalar { Value: "<<" } scalar && NameOf(scalar) switch
+    public static bool IsMergeKey(ParsingEvent key) => key is Scalar { Value: "<<" } scalar && GetTagName(scalar) switch
     {
         null or "!" => scalar.Style is ScalarStyle.Plain,
         Core + "merge" => true,
@@ -35,9 +35,9 @@ internal static partial class YamlTagParser
     };
 
     /// <summary>Returns the text of a scalar; that of <c>!!binary</c>, which Python writes for bytes, is decoded.</summary>
-    public static string TextOf(Scalar scalar, SourcePosition at)
+    public static string GetText(Scalar scalar, SourcePosition at)
     {
-        if (NameOf(scalar) is not Core + "binary")
+        if (GetTagName(scalar) is not Core + "binary")
             return scalar.Value;
         try
         {
@@ -45,21 +45,21 @@ internal static partial class YamlTagParser
         }
         catch (FormatException)
         {
-            throw Mismatch(scalar, at, "The value of a !!binary tag must be Base64.");
+            throw CreateMismatchError(scalar, at, "The value of a !!binary tag must be Base64.");
         }
         catch (DecoderFallbackException)
         {
-            throw Mismatch(scalar, at, "The decoded bytes are not valid UTF-8 text. Put them in a file and mount the file.");
+            throw CreateMismatchError(scalar, at, "The decoded bytes are not valid UTF-8 text. Put them in a file and mount the file.");
         }
     }
 
-    public static ScalarKind KindOf(Scalar scalar, SourcePosition at)
+    public static ScalarKind ResolveKind(Scalar scalar, SourcePosition at)
     {
-        var plain = YamlScalarKindResolver.KindOf(scalar.Value);
-        var kind = NameOf(scalar) switch
+        var plain = YamlScalarKindResolver.Resolve(scalar.Value);
+        var kind = GetTagName(scalar) switch
         {
             "!" or Core + "str" or Core + "binary" => ScalarKind.Text,
-            Core + "timestamp" => Timestamp().IsMatch(scalar.Value) ? ScalarKind.Text : throw Mismatch(scalar, at),
+            Core + "timestamp" => TimestampRegex().IsMatch(scalar.Value) ? ScalarKind.Text : throw CreateMismatchError(scalar, at),
             Core + "int" => ScalarKind.Integer,
             Core + "float" => ScalarKind.Float,
             Core + "bool" => ScalarKind.Bool,
@@ -68,17 +68,17 @@ internal static partial class YamlTagParser
         };
 
         var fits = kind is ScalarKind.Text || kind == plain || (kind, plain) is (ScalarKind.Float, ScalarKind.Integer);
-        return fits ? kind : throw Mismatch(scalar, at);
+        return fits ? kind : throw CreateMismatchError(scalar, at);
     }
 
-    private static InvalidYamlException Mismatch(Scalar scalar, SourcePosition at, string? hint = null) =>
-        new(at, "yaml_tag", $"{ComposeProblemCollector.Quote(scalar.Value)} does not match its tag {ComposeProblemCollector.Quote(Shown(NameOf(scalar) ?? ""))}.", hint);
+    private static InvalidYamlException CreateMismatchError(Scalar scalar, SourcePosition at, string? hint = null) =>
+        new(at, "yaml_tag", $"{ComposeProblemCollector.Quote(scalar.Value)} does not match its tag {ComposeProblemCollector.Quote(FormatTag(GetTagName(scalar) ?? ""))}.", hint);
 
-    private static string? NameOf(NodeEvent node) => node.Tag.IsEmpty ? null : node.Tag.IsNonSpecific ? "!" : node.Tag.Value;
+    private static string? GetTagName(NodeEvent node) => node.Tag.IsEmpty ? null : node.Tag.IsNonSpecific ? "!" : node.Tag.Value;
 
-    private static string Shown(string tag) => tag.StartsWith(Core, StringComparison.Ordinal) ? "!!" + tag[Core.Length..] : tag;
+    private static string FormatTag(string tag) => tag.StartsWith(Core, StringComparison.Ordinal) ? "!!" + tag[Core.Length..] : tag;
 
     // source: yaml.org/type/timestamp.html
     [GeneratedRegex(@"\A[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}(?:(?:[Tt]|[ \t]+)[0-9]{1,2}:[0-9]{2}:[0-9]{2}(?:\.[0-9]*)?(?:[ \t]*(?:Z|[-+][0-9]{1,2}(?::[0-9]{2})?))?)?\z")]
-    private static partial Regex Timestamp();
+    private static partial Regex TimestampRegex();
 }

@@ -16,12 +16,12 @@ internal static class ByteSizeParser
         if (!decimal.TryParse(text.AsSpan(0, digits), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
             return null;
 
-        return Factor(text[digits..].TrimStart(' ').ToLowerInvariant()) is { } factor && number <= long.MaxValue / factor
+        return GetMultiplier(text[digits..].TrimStart(' ').ToLowerInvariant()) is { } factor && number <= long.MaxValue / factor
             ? (long)(number * factor)
             : null;
     }
 
-    private static long? Factor(string unit)
+    private static long? GetMultiplier(string unit)
     {
         if (unit.EndsWith('b'))
             unit = unit[..^1];

@@ -9,16 +9,16 @@ internal static partial class MisspelledUnitAdvisor
         [("ms", "ms"), ("mil", "ms"), ("us", "us"), ("mic", "us"), ("s", "s"), ("m", "m"), ("h", "h"), ("d", "d"), ("w", "w")];
 
     /// <returns>A sentence; null if there is no good guess.</returns>
-    public static string? ForDuration(string text) =>
-        Meant(text, Durations) is { } meant && DurationParser.Parse(meant) is not null ? $"Did you mean {meant}?" : null;
+    public static string? SuggestDuration(string text) =>
+        SuggestUnit(text, Durations) is { } meant && DurationParser.Parse(meant) is not null ? $"Did you mean {meant}?" : null;
 
     /// <returns>A sentence; null if there is no good guess.</returns>
-    public static string? ForSize(string text) =>
-        Meant(text, [("k", "k"), ("m", "m"), ("g", "g"), ("t", "t"), ("b", "b")]) is { } meant && ByteSizeParser.Parse(meant) is not null ? $"Did you mean {meant}?" : null;
+    public static string? SuggestSize(string text) =>
+        SuggestUnit(text, [("k", "k"), ("m", "m"), ("g", "g"), ("t", "t"), ("b", "b")]) is { } meant && ByteSizeParser.Parse(meant) is not null ? $"Did you mean {meant}?" : null;
 
-    private static string? Meant(string text, (string Beginning, string Unit)[] units)
+    private static string? SuggestUnit(string text, (string Beginning, string Unit)[] units)
     {
-        if (Amount().Match(text) is not { Success: true } match)
+        if (AmountRegex().Match(text) is not { Success: true } match)
             return null;
         var unit = units.FirstOrDefault(u => match.Groups["unit"].Value.StartsWith(u.Beginning, StringComparison.OrdinalIgnoreCase)).Unit;
         return unit is null ? null : match.Groups["number"].Value.Replace(',', '.') + unit;
@@ -26,5 +26,5 @@ internal static partial class MisspelledUnitAdvisor
 
     // Only short texts: anything longer is not an amount.
     [GeneratedRegex(@"\A\s{0,9}(?<number>[0-9]{1,18}(?:[.,][0-9]{1,9})?)\s{0,9}(?<unit>[A-Za-z]{1,12})\.?\s{0,9}\z")]
-    private static partial Regex Amount();
+    private static partial Regex AmountRegex();
 }

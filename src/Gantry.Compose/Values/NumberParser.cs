@@ -29,10 +29,10 @@ internal static class NumberParser
     }
 
     /// <summary>Writes permission bits in the form that <see cref="TryMode"/> reads: <c>0440</c>.</summary>
-    public static string ModeText(int mode) => Convert.ToString(mode, 8).PadLeft(4, '0');
+    public static string FormatMode(int mode) => Convert.ToString(mode, 8).PadLeft(4, '0');
 
     /// <returns>Null if it is not a number of CPUs.</returns>
-    public static long? CpuNanos(string text) =>
+    public static long? ParseCpuNanos(string text) =>
         decimal.TryParse(text, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var cpus) && cpus is >= 0 and <= MostCpus
             ? (long)Math.Round(cpus * NanosPerCpu)
             : null;

@@ -7,7 +7,7 @@ internal static class SpellingAdvisor
     private const int LongestWord = 40;
 
     /// <returns>Null if no word is similar.</returns>
-    public static string? Nearest(string word, IEnumerable<string> known)
+    public static string? FindNearest(string word, IEnumerable<string> known)
     {
         if (word.Length is 0 or > LongestWord)
             return null;
@@ -16,7 +16,7 @@ internal static class SpellingAdvisor
         var folded = Fold(word);
         var most = Math.Max(1, folded.Length / 3);
         return known
-            .Select(k => (Key: k, Distance: Distance(folded, Fold(k))))
+            .Select(k => (Key: k, Distance: GetEditDistance(folded, Fold(k))))
             .Where(k => k.Distance <= most)
             .OrderBy(k => k.Distance)
             .ThenBy(k => k.Key, StringComparer.Ordinal)
@@ -27,7 +27,7 @@ internal static class SpellingAdvisor
     private static string Fold(string word) => word.ToLowerInvariant().Replace("_", "", StringComparison.Ordinal).Replace("-", "", StringComparison.Ordinal);
 
     // Optimal string alignment: two swapped letters count as one mistake.
-    private static int Distance(string a, string b)
+    private static int GetEditDistance(string a, string b)
     {
         var rows = new int[a.Length + 1, b.Length + 1];
         for (var i = 0; i <= a.Length; i++)

@@ -9,33 +9,33 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
 {
     public SourcePosition Position => Node.Position;
 
-    public void Error(string code, string message, string? hint = null) => Log.Error(Position, code, message, hint);
+    public void ReportError(string code, string message, string? hint = null) => Log.AddError(Position, code, message, hint);
 
-    public YamlValue Member(YamlMappingEntry entry) => new(entry.Value, Path.Length == 0 ? entry.Key : $"{Path}.{entry.Key}", Log);
+    public YamlValue GetMember(YamlMappingEntry entry) => new(entry.Value, Path.Length == 0 ? entry.Key : $"{Path}.{entry.Key}", Log);
 
     /// <summary>Returns the members of a mapping; none, and a problem, if it is not a mapping.</summary>
-    public IEnumerable<(YamlMappingEntry Entry, YamlValue Value)> Members()
+    public IEnumerable<(YamlMappingEntry Entry, YamlValue Value)> ReadMembers()
     {
         if (Node.IsNull)
             yield break;
         if (Node is not YamlNode.Mapping map)
         {
-            MismatchOfMapping();
+            ReportExpectedMapping();
             yield break;
         }
 
         foreach (var entry in map.Entries)
-            yield return (entry, Member(entry));
+            yield return (entry, GetMember(entry));
     }
 
     /// <summary>Returns the items of a list; none, and a problem, if it is not a list.</summary>
-    public IEnumerable<YamlValue> Items()
+    public IEnumerable<YamlValue> ReadItems()
     {
         if (Node.IsNull)
             yield break;
         if (Node is not YamlNode.Sequence list)
         {
-            Mismatch("a list", Node switch
+            ReportTypeMismatch("a list", Node switch
             {
                 YamlNode.Mapping { Entries: [{ Value: YamlNode.Scalar only } first, ..] } when Key is "volumes" or "ports" or "extra_hosts" => $"Write each entry on its own line with a dash: - {first.Key}{(only.IsNull ? "" : ":" + only.Text)}",
                 YamlNode.Scalar { Text.Length: < 60 } text => $"Write it as a list: [\"{text.Text}\"]",
@@ -51,10 +51,10 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
     private string Key => Path[(Path.LastIndexOf('.') + 1)..];
 
     // Some mappings may be written as lists of their keys; those were already converted to mappings.
-    private void MismatchOfMapping()
+    private void ReportExpectedMapping()
     {
         var isAlsoList = Key is "networks" or "depends_on" or "labels" or "environment" or "sysctls" or "annotations" && Path.Contains('.');
-        Mismatch(isAlsoList ? "a list or a mapping" : "a mapping", Node switch
+        ReportTypeMismatch(isAlsoList ? "a list or a mapping" : "a mapping", Node switch
         {
             YamlNode.Scalar { Text.Length: < 60 } text when isAlsoList => $"Write it as a list: [\"{text.Text}\"]",
             YamlNode.Scalar { Kind: ScalarKind.Text, Text.Length: < 60 } text when Path.Split('.') is ["services", _] => $"To run this image: {{image: \"{text.Text}\"}}",
@@ -65,49 +65,49 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
         });
     }
 
-    public void Mismatch(string expected, string? hint = null) =>
-        Error("wrong_type", $"{Path} must be {expected}, but it is {Node.KindName}.", hint);
+    public void ReportTypeMismatch(string expected, string? hint = null) =>
+        ReportError("wrong_type", $"{Path} must be {expected}, but it is {Node.KindName}.", hint);
 
     /// <summary>Returns a text. Numbers and booleans must be quoted, as the specification demands.</summary>
-    public string? Text()
+    public string? ReadString()
     {
         if (Node is YamlNode.Scalar { Kind: ScalarKind.Text } scalar)
             return scalar.Text;
-        Mismatch("text", Node is YamlNode.Scalar { Kind: not ScalarKind.Null } other ? $"Write it in quotes: \"{other.Text}\"." : null);
+        ReportTypeMismatch("text", Node is YamlNode.Scalar { Kind: not ScalarKind.Null } other ? $"Write it in quotes: \"{other.Text}\"." : null);
         return null;
     }
 
     /// <summary>Returns a text that is not empty.</summary>
-    public string? Word()
+    public string? ReadNonEmptyString()
     {
-        if (Text() is not { } text)
+        if (ReadString() is not { } text)
             return null;
         if (text.Length > 0)
             return text;
-        Error("empty_value", $"{Path} is empty.");
+        ReportError("empty_value", $"{Path} is empty.");
         return null;
     }
 
     /// <summary>Returns a text; null if it is empty, as an unset variable leaves it.</summary>
-    public string? WordIfAny() => Text() is { Length: > 0 } text ? text : null;
+    public string? ReadOptionalString() => ReadString() is { Length: > 0 } text ? text : null;
 
     /// <summary>True for the empty text that an unset variable leaves.</summary>
     public bool IsEmptyText => Node is YamlNode.Scalar { Kind: ScalarKind.Text, Text.Length: 0 };
 
     /// <summary>Returns a text, a number as written, or a boolean in lower case.</summary>
-    public string? Anything()
+    public string? ReadScalar()
     {
         if (Node is YamlNode.Scalar { Kind: not ScalarKind.Null } scalar)
             return scalar.Kind is ScalarKind.Bool ? scalar.Text.ToLowerInvariant() : scalar.Text;
-        Mismatch("text");
+        ReportTypeMismatch("text");
         return null;
     }
 
-    public bool? Bool()
+    public bool? ReadBool()
     {
         if (Node is not YamlNode.Scalar scalar)
         {
-            Mismatch("true or false");
+            ReportTypeMismatch("true or false");
             return null;
         }
 
@@ -124,63 +124,63 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
                 Log.Warn(Position, "old_boolean", $"{Path}: {ComposeProblemCollector.Quote(scalar.Text)} is read as false.", "Write false.");
                 return false;
             default:
-                Error("bad_boolean", $"{Path} must be true or false, but it is {ComposeProblemCollector.Quote(scalar.Text)}.");
+                ReportError("bad_boolean", $"{Path} must be true or false, but it is {ComposeProblemCollector.Quote(scalar.Text)}.");
                 return null;
         }
     }
 
-    public int? Int(int least = 0)
+    public int? ReadInt(int least = 0)
     {
-        if (Long(least) is not { } value)
+        if (ReadLong(least) is not { } value)
             return null;
         if (value <= int.MaxValue)
             return (int)value;
-        Error("bad_number", $"{Path} is too large: {value}.");
+        ReportError("bad_number", $"{Path} is too large: {value}.");
         return null;
     }
 
-    public long? Long(long least = 0)
+    public long? ReadLong(long least = 0)
     {
         if (Node is YamlNode.Scalar scalar && NumberParser.TryInteger(scalar.Text, out var number))
         {
             if (number >= least)
                 return number;
-            Error("bad_number", $"{Path} must be {least} or more, but it is {number}.");
+            ReportError("bad_number", $"{Path} must be {least} or more, but it is {number}.");
             return null;
         }
 
-        Error("bad_number", $"{Path} must be a whole number, but it is {Shown}.", "For example 3.");
+        ReportError("bad_number", $"{Path} must be a whole number, but it is {Shown}.", "For example 3.");
         return null;
     }
 
-    public TimeSpan? Duration()
+    public TimeSpan? ReadDuration()
     {
         if (Node is YamlNode.Scalar scalar && DurationParser.Parse(scalar.Text) is { } duration)
         {
             if (duration == TimeSpan.Zero || duration >= TimeSpan.FromMilliseconds(1))
                 return duration;
-            Error("bad_duration", $"{Path} must be 0 or at least 1ms, but it is {Shown}.");
+            ReportError("bad_duration", $"{Path} must be 0 or at least 1ms, but it is {Shown}.");
             return null;
         }
 
         var isNumber = Node is YamlNode.Scalar { Kind: ScalarKind.Integer or ScalarKind.Float };
-        Error("bad_duration", $"{Path} must be a duration, but it is {Shown}.", isNumber ? $"Add a unit, for example {Shown.Trim('\'')}s." : (Node is YamlNode.Scalar other ? MisspelledUnitAdvisor.ForDuration(other.Text) : null) ?? "For example 30s, 1m30s or 500ms.");
+        ReportError("bad_duration", $"{Path} must be a duration, but it is {Shown}.", isNumber ? $"Add a unit, for example {Shown.Trim('\'')}s." : (Node is YamlNode.Scalar other ? MisspelledUnitAdvisor.SuggestDuration(other.Text) : null) ?? "For example 30s, 1m30s or 500ms.");
         return null;
     }
 
-    public long? Bytes()
+    public long? ReadByteSize()
     {
         if (Node is YamlNode.Scalar scalar && ByteSizeParser.Parse(scalar.Text) is { } bytes)
             return bytes;
-        Error("bad_size", $"{Path} must be a size in bytes, but it is {Shown}.", (Node is YamlNode.Scalar other ? MisspelledUnitAdvisor.ForSize(other.Text) : null) ?? "For example 512m or 2gb.");
+        ReportError("bad_size", $"{Path} must be a size in bytes, but it is {Shown}.", (Node is YamlNode.Scalar other ? MisspelledUnitAdvisor.SuggestSize(other.Text) : null) ?? "For example 512m or 2gb.");
         return null;
     }
 
-    public long? CpuNanos()
+    public long? ReadCpuNanos()
     {
-        if (Node is YamlNode.Scalar scalar && NumberParser.CpuNanos(scalar.Text) is { } nanos)
+        if (Node is YamlNode.Scalar scalar && NumberParser.ParseCpuNanos(scalar.Text) is { } nanos)
             return nanos;
-        Error("bad_number", $"{Path} must be a number of CPUs, but it is {Shown}.", "For example 0.5.");
+        ReportError("bad_number", $"{Path} must be a number of CPUs, but it is {Shown}.", "For example 0.5.");
         return null;
     }
 
@@ -192,18 +192,18 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
         if (Node is YamlNode.Scalar { Kind: not ScalarKind.Null } scalar && choices.TryGetValue(scalar.Text, out chosen))
             return true;
         var words = choices.Keys.Order(StringComparer.Ordinal).ToList();
-        var near = Node is YamlNode.Scalar { Text: var text } ? SpellingAdvisor.Nearest(text, words) : null;
-        Error("bad_choice", $"{Path} must be one of {string.Join(", ", words)}, but it is {Shown}.", near is null ? advice : $"Did you mean `{near}`?");
+        var near = Node is YamlNode.Scalar { Text: var text } ? SpellingAdvisor.FindNearest(text, words) : null;
+        ReportError("bad_choice", $"{Path} must be one of {string.Join(", ", words)}, but it is {Shown}.", near is null ? advice : $"Did you mean `{near}`?");
         return false;
     }
 
     /// <summary>Returns the texts of a list, or a single text as a list.</summary>
-    public IReadOnlyList<string> Words()
+    public IReadOnlyList<string> ReadStringList()
     {
         var words = new List<string>();
-        foreach (var item in Node is YamlNode.Scalar { Kind: not ScalarKind.Null } ? [this] : Items())
+        foreach (var item in Node is YamlNode.Scalar { Kind: not ScalarKind.Null } ? [this] : ReadItems())
         {
-            if (item.Word() is { } word)
+            if (item.ReadNonEmptyString() is { } word)
                 words.Add(word);
         }
 
@@ -211,16 +211,16 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
     }
 
     /// <summary>Returns a mapping of texts, such as labels or options. Null values become empty.</summary>
-    public IReadOnlyDictionary<string, string> Texts()
+    public IReadOnlyDictionary<string, string> ReadStringMap()
     {
         var texts = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (entry, value) in Members())
+        foreach (var (entry, value) in ReadMembers())
         {
             if (entry.Key.Length == 0)
-                Log.Error(entry.KeyPosition, "empty_value", $"{Path} has an entry without a name.");
+                Log.AddError(entry.KeyPosition, "empty_value", $"{Path} has an entry without a name.");
             else if (entry.Value.IsNull)
                 texts[entry.Key] = "";
-            else if (value.Anything() is { } text)
+            else if (value.ReadScalar() is { } text)
                 texts[entry.Key] = text;
         }
 

@@ -12,22 +12,22 @@ internal static class MountSectionWriter
     /// <summary>Only the short form of a tmpfs supports mount(8) options.</summary>
     public static bool IsShort(Mount mount) => mount is { Type: MountType.Tmpfs, TmpfsOptions: not null };
 
-    public static string Short(Mount mount)
+    public static string FormatShortSyntax(Mount mount)
     {
         var options = new List<string>();
         if (mount.SizeBytes > 0)
             options.Add($"size={mount.SizeBytes}");
         if (mount.Mode > 0)
-            options.Add($"mode={NumberParser.ModeText(mount.Mode)}");
+            options.Add($"mode={NumberParser.FormatMode(mount.Mode)}");
         options.Add(mount.TmpfsOptions ?? "");
         return $"{mount.Target}:{string.Join(',', options)}";
     }
 
-    public static JsonObject Of(Mount mount, StackSpec stack)
+    public static JsonObject ToJson(Mount mount, StackSpec stack)
     {
-        var tree = new JsonObject { ["target"] = Text(mount.Target), ["type"] = TypeOf(mount.Type) };
+        var tree = new JsonObject { ["target"] = WriteText(mount.Target), ["type"] = FormatType(mount.Type) };
         tree.Add("read_only", mount.ReadOnly, () => true);
-        tree.Add("source", mount.Source is not null, () => Text(mount.Type is not MountType.Volume ? mount.Source! : VolumeKey(mount.Source!, stack)));
+        tree.Add("source", mount.Source is not null, () => WriteText(mount.Type is not MountType.Volume ? mount.Source! : GetVolumeKey(mount.Source!, stack)));
 
         var bind = new JsonObject()
             .Add("create_host_path", mount.Type is MountType.Bind && !mount.CreateHostPath, () => false)
@@ -35,17 +35,17 @@ internal static class MountSectionWriter
             .Add("recursive", mount.Recursive is not null, () => mount.Recursive)
             .Add("selinux", mount.SeLinux is not null, () => mount.SeLinux);
         var tmpfs = new JsonObject()
-            .Add("mode", mount.Mode > 0, () => NumberParser.ModeText(mount.Mode))
-            .Add("size", mount.SizeBytes > 0, () => Bytes(mount.SizeBytes));
+            .Add("mode", mount.Mode > 0, () => NumberParser.FormatMode(mount.Mode))
+            .Add("size", mount.SizeBytes > 0, () => WriteBytes(mount.SizeBytes));
         var volume = new JsonObject()
-            .Add("labels", mount.Labels.Count > 0, () => Texts(mount.Labels))
+            .Add("labels", mount.Labels.Count > 0, () => WriteTexts(mount.Labels))
             .Add("nocopy", mount.NoCopy, () => true)
-            .Add("subpath", mount.Subpath is not null, () => Text(mount.Subpath!));
+            .Add("subpath", mount.Subpath is not null, () => WriteText(mount.Subpath!));
         return tree
             .Add("bind", bind.Count > 0, () => bind)
             .Add("tmpfs", tmpfs.Count > 0, () => tmpfs)
-            .Add(TypeOf(mount.Type), volume.Count > 0, () => volume);
+            .Add(FormatType(mount.Type), volume.Count > 0, () => volume);
     }
 
-    private static string TypeOf(MountType type) => type.ToString().ToLowerInvariant();
+    private static string FormatType(MountType type) => type.ToString().ToLowerInvariant();
 }

@@ -19,7 +19,7 @@ internal static class YamlEmitter
     {
         foreach (var (key, value) in map)
         {
-            text.Append(' ', indent).Append(Scalar(key)).Append(':');
+            text.Append(' ', indent).Append(FormatScalar(key)).Append(':');
             WriteValue(text, value, indent + 2);
         }
     }
@@ -56,23 +56,23 @@ internal static class YamlEmitter
                 WriteList(text, list, indent);
                 break;
             default:
-                text.Append(' ').Append(Leaf(value)).Append('\n');
+                text.Append(' ').Append(FormatLeaf(value)).Append('\n');
                 break;
         }
     }
 
-    private static string Leaf(JsonNode? value) => value switch
+    private static string FormatLeaf(JsonNode? value) => value switch
     {
         null => "null",
         JsonObject => "{}",
         JsonArray => "[]",
-        _ when value.GetValueKind() is JsonValueKind.String => Scalar(value.GetValue<string>()),
+        _ when value.GetValueKind() is JsonValueKind.String => FormatScalar(value.GetValue<string>()),
         _ => value.ToJsonString(),
     };
 
-    private static string Scalar(string text) => YamlQuotingRules.Is(text) ? text : Quoted(text);
+    private static string FormatScalar(string text) => YamlQuotingRules.Is(text) ? text : Quote(text);
 
-    private static string Quoted(string text)
+    private static string Quote(string text)
     {
         var quoted = new StringBuilder("\"");
         foreach (var c in text)

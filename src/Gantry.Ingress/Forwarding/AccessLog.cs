@@ -26,7 +26,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
     private readonly Channel<string> _lines = Channel.CreateBounded<string>(new BoundedChannelOptions(MostWaiting) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
     /// <summary>Adds a failed action and its cause to the request's log line.</summary>
-    public static void NoteFailure(HttpContext http, string what, Exception? cause)
+    public static void RecordFailure(HttpContext http, string what, Exception? cause)
     {
         for (; cause is not null; cause = cause.InnerException)
             what += what.Contains(cause.Message, StringComparison.Ordinal) ? "" : $": {cause.Message.TrimEnd('.')}";
@@ -37,10 +37,10 @@ internal sealed class AccessLog(string path, TimeProvider time)
     {
         var request = http.Request;
         var target = http.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
-        var failure = http.Features.Get<Failure>() is { } noted ? $" \"{Plain(noted.Reason)}\"" : "";
+        var failure = http.Features.Get<Failure>() is { } noted ? $" \"{Sanitize(noted.Reason)}\"" : "";
         _lines.Writer.TryWrite(string.Create(
             CultureInfo.InvariantCulture,
-            $"{ClientAddress.Of(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Plain(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Plain(request.Headers.Referer.ToString())}\" \"{Plain(request.Headers.UserAgent.ToString())}\" {Plain(request.Headers.Host.ToString())} {service} {(long)elapsed.TotalMilliseconds}{failure}\n"));
+            $"{ClientAddress.FromContext(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Sanitize(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Sanitize(request.Headers.Referer.ToString())}\" \"{Sanitize(request.Headers.UserAgent.ToString())}\" {Sanitize(request.Headers.Host.ToString())} {service} {(long)elapsed.TotalMilliseconds}{failure}\n"));
     }
 
     /// <summary>Writes to the file until cancelled, then flushes the remaining lines.</summary>
@@ -74,7 +74,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
     }
 
     // A client must not be able to write lines of its own.
-    private static string Plain(string text) =>
+    private static string Sanitize(string text) =>
         text.Length == 0 ? "-" : text.AsSpan().ContainsAny(Misleading) ? string.Concat(text.Select(c => Misleading.Contains(c) ? '?' : c)) : text;
 
     private sealed record Failure(string Reason);

@@ -21,30 +21,30 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
     {
         try
         {
-            if (!await AskAsync(http, route, policy))
+            if (!await AuthorizeAsync(http, route, policy))
                 return null;
         }
         catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException && !http.Response.HasStarted)
         {
-            AccessLog.NoteFailure(http, $"forward_auth {policy.Address}", ex);
+            AccessLog.RecordFailure(http, $"forward_auth {policy.Address}", ex);
             return new DirectResponse(StatusCodes.Status502BadGateway, "The authentication service did not answer.");
         }
 
         return await pass();
     }
 
-    private async Task<bool> AskAsync(HttpContext http, ServiceRoute route, ForwardAuthPolicy policy)
+    private async Task<bool> AuthorizeAsync(HttpContext http, ServiceRoute route, ForwardAuthPolicy policy)
     {
         var address = new Uri(policy.Address);
         if (route.AuthUpstream is not { } upstream)
-            return await AskAsync(http, policy, HttpsClient, address);
+            return await AuthorizeAsync(http, policy, HttpsClient, address);
         for (var tried = new List<Destination>(); upstream.Choose(client: null, preferred: null, tried) is { } destination; tried.Add(destination))
         {
             if (!destination.TryBegin())
                 continue;
             try
             {
-                return await AskAsync(http, policy, destination.Client, new Uri(destination.Prefix + address.PathAndQuery[1..]));
+                return await AuthorizeAsync(http, policy, destination.Client, new Uri(destination.Prefix + address.PathAndQuery[1..]));
             }
             catch (HttpRequestException ex) when (ex.HttpRequestError == HttpRequestError.ConnectionError)
             {
@@ -60,7 +60,7 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
     }
 
     /// <returns>False if the client has got the server's response instead.</returns>
-    private async Task<bool> AskAsync(HttpContext http, ForwardAuthPolicy policy, HttpMessageInvoker client, Uri url)
+    private async Task<bool> AuthorizeAsync(HttpContext http, ForwardAuthPolicy policy, HttpMessageInvoker client, Uri url)
     {
         using var timeout = new CancellationTokenSource(Timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, http.RequestAborted);

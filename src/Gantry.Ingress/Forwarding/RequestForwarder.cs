@@ -30,7 +30,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         var isRepeatable = TryMakeRepeatable(http.Request);
         var before = route.Rule.IsSticky ? http.Request.Cookies[RequestTransform.GetCookieName(upstream)] : null;
         var tried = new List<Destination>();
-        while (upstream.Choose(ClientAddress.Of(http), before, tried) is { } destination)
+        while (upstream.Choose(ClientAddress.FromContext(http), before, tried) is { } destination)
         {
             tried.Add(destination);
             if (!destination.TryBegin())
@@ -38,7 +38,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
             var failure = await TrySendAsync(http, route, destination);
             if (failure == Failure.None || http.Response.HasStarted || http.RequestAborted.IsCancellationRequested)
                 return null;
-            if (RefusalFor(failure, http.Response.StatusCode, route) is { } refusal)
+            if (ToErrorResponse(failure, http.Response.StatusCode, route) is { } refusal)
                 return refusal;
             if (!isRepeatable && failure != Failure.Unsent)
                 break;
@@ -60,14 +60,14 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         {
             // The forwarder itself stops when the client is gone.
             var transform = new RequestTransform(route, destination, late);
-            var error = await forwarder.SendAsync(http, destination.Prefix, destination.Client, SettingsOf(http.Request, route.Rule), transform, any?.Token ?? destination.Ended);
+            var error = await forwarder.SendAsync(http, destination.Prefix, destination.Client, GetRequestConfig(http.Request, route.Rule), transform, any?.Token ?? destination.Ended);
             if (error == ForwarderError.None)
             {
                 destination.MarkWorking();
                 return Failure.None;
             }
 
-            AccessLog.NoteFailure(http, $"{destination.Prefix}: {error}", http.GetForwarderErrorFeature()?.Exception);
+            AccessLog.RecordFailure(http, $"{destination.Prefix}: {error}", http.GetForwarderErrorFeature()?.Exception);
             if (late is { IsCancellationRequested: true })
                 return Failure.Late;
             if (error is ForwarderError.RequestBodyClient)
@@ -85,14 +85,14 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
 
     /// <param name="status">The status set by the forwarder: the body may be too large, too slow or malformed.</param>
     /// <returns>Null if a retry on another task may succeed.</returns>
-    private static DirectResponse? RefusalFor(Failure failure, int status, ServiceRoute route) => failure switch
+    private static DirectResponse? ToErrorResponse(Failure failure, int status, ServiceRoute route) => failure switch
     {
         Failure.Late => new DirectResponse(StatusCodes.Status504GatewayTimeout, $"Service {route.Upstream.Service} did not answer in time."),
-        Failure.Incomplete => new DirectResponse(status, status == StatusCodes.Status413PayloadTooLarge ? RouteAccessCheck.LimitText(route.Rule) : "The request body is incomplete."),
+        Failure.Incomplete => new DirectResponse(status, status == StatusCodes.Status413PayloadTooLarge ? RouteAccessCheck.FormatBodyLimitMessage(route.Rule) : "The request body is incomplete."),
         Failure.None or Failure.Unsent or Failure.Other or _ => null,
     };
 
-    private static ForwarderRequestConfig SettingsOf(HttpRequest request, IngressRoute rule)
+    private static ForwarderRequestConfig GetRequestConfig(HttpRequest request, IngressRoute rule)
     {
         var isH2c = rule.IsH2c || IsGrpc(request);
         return !isH2c && rule.IdleTimeout == TimeSpan.Zero ? Settings : Settings with

@@ -26,14 +26,14 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         before.Replaced.SetResult();
     }
 
-    public async Task AnswerAsync(HttpContext http)
+    public async Task HandleAsync(HttpContext http)
     {
         var begun = time.GetTimestamp();
         var service = "-";
         _current.Proxies?.Apply(http);
         try
         {
-            (var refusal, service) = await TryAnswerAsync(http);
+            (var refusal, service) = await TryHandleAsync(http);
             if (refusal is not null)
                 await WriteAsync(http, refusal);
         }
@@ -45,7 +45,7 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         }
     }
 
-    private async Task<(DirectResponse? Refusal, string Service)> TryAnswerAsync(HttpContext http)
+    private async Task<(DirectResponse? Refusal, string Service)> TryHandleAsync(HttpContext http)
     {
         var request = http.Request;
         var path = request.Path.Value ?? "/";
@@ -54,7 +54,7 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         if (await FindAsync(GetHostName(request), path, http.RequestAborted) is not { } route)
             return (new DirectResponse(StatusCodes.Status404NotFound, "No service is configured for this host and path."), "-");
         var refusal = route.Upstream.IsPaused ? new DirectResponse(StatusCodes.Status503ServiceUnavailable, $"Service {route.Upstream.Service} is paused.", "Retry-After", "10")
-            : RedirectOf(request, route.Rule) ?? RejectAmbiguousPath(http, route) ?? await route.Gate.RefuseAsync(http) ?? await PassAsync(http, route);
+            : FindRedirect(request, route.Rule) ?? RejectAmbiguousPath(http, route) ?? await route.Gate.CheckAsync(http) ?? await ProxyAsync(http, route);
         return (refusal, route.Upstream.Service);
     }
 
@@ -69,7 +69,7 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
             ? new DirectResponse(StatusCodes.Status400BadRequest, "The path is ambiguous: it can also be read as that of a protected route.")
             : null;
 
-    private Task<DirectResponse?> PassAsync(HttpContext http, ServiceRoute route)
+    private Task<DirectResponse?> ProxyAsync(HttpContext http, ServiceRoute route)
     {
         if (route.Rule.CorsOrigins.Count > 0 && HttpMethods.IsOptions(http.Request.Method) && http.Request.Headers.AccessControlRequestMethod.Count > 0)
         {
@@ -100,19 +100,19 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         }
     }
 
-    private DirectResponse? RedirectOf(HttpRequest request, IngressRoute rule)
+    private DirectResponse? FindRedirect(HttpRequest request, IngressRoute rule)
     {
         if (rule is { Tls: not null, AllowsHttp: false } && !request.IsHttps && _current.Config.HttpsPort is > 0 and var port)
-            return Redirect(StatusCodes.Status308PermanentRedirect, $"https://{GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{Target()}");
+            return CreateRedirect(StatusCodes.Status308PermanentRedirect, $"https://{GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{GetTarget()}");
         if (rule.RedirectTo is not { } to)
             return null;
         var hasPath = to.IndexOf('/', to.IndexOf("://", StringComparison.Ordinal) + 3) >= 0;
-        return Redirect(rule.IsPermanent ? StatusCodes.Status308PermanentRedirect : StatusCodes.Status307TemporaryRedirect, hasPath ? to : to + Target());
+        return CreateRedirect(rule.IsPermanent ? StatusCodes.Status308PermanentRedirect : StatusCodes.Status307TemporaryRedirect, hasPath ? to : to + GetTarget());
 
-        string Target() => $"{RequestTarget.FromRequest(request.HttpContext)}";
+        string GetTarget() => $"{RequestTarget.FromRequest(request.HttpContext)}";
     }
 
-    private static DirectResponse Redirect(int status, string location) => new(status, "Redirecting to the address in the Location header.", "Location", location);
+    private static DirectResponse CreateRedirect(int status, string location) => new(status, "Redirecting to the address in the Location header.", "Location", location);
 
     private static async Task WriteAsync(HttpContext http, DirectResponse refusal)
     {

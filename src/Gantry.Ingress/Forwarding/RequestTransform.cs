@@ -31,7 +31,7 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
         if (headers.UpgradeInsecureRequests.Count > 0)
             SetHeader(proxyRequest, HeaderNames.UpgradeInsecureRequests, headers.UpgradeInsecureRequests);
         if (IsUpgrade(httpContext) && !route.Rule.IsH2c)
-            PassUpgrade(httpContext.Request, proxyRequest);
+            CopyUpgradeHeaders(httpContext.Request, proxyRequest);
 
         foreach (var (name, value) in route.Rule.RequestHeaders)
         {
@@ -62,7 +62,7 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
     }
 
     // YARP adds the headers afterwards, but only for WebSocket and SPDY, and makes these requests GET.
-    private static void PassUpgrade(HttpRequest request, HttpRequestMessage proxyRequest)
+    private static void CopyUpgradeHeaders(HttpRequest request, HttpRequestMessage proxyRequest)
     {
         proxyRequest.Method = HttpMethod.Parse(request.Method);
         var protocol = request.Headers.Upgrade.ToString();

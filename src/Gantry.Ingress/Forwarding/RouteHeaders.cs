@@ -27,7 +27,7 @@ internal static class RouteHeaders
         }
 
         dropped?.ForEach(name => headers.Remove(name));
-        headers["X-Real-IP"] = headers[$"{ForwardedPrefix}For"] = $"{ClientAddress.Of(http)}";
+        headers["X-Real-IP"] = headers[$"{ForwardedPrefix}For"] = $"{ClientAddress.FromContext(http)}";
         headers[$"{ForwardedPrefix}Host"] = headers.Host;
         headers[$"{ForwardedPrefix}Proto"] = http.Request.Scheme;
         if (route.Rule.StripsPrefix && route.Prefix.Length > 0)

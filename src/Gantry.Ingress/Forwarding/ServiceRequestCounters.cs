@@ -9,7 +9,7 @@ internal sealed class ServiceRequestCounters
     private readonly ConcurrentDictionary<string, Counter> _services = new(StringComparer.Ordinal);
 
     /// <summary>Ordered by name.</summary>
-    public IReadOnlyList<ServiceIngressTraffic> Totals => [.. _services.OrderBy(s => s.Key, StringComparer.Ordinal).Select(s => s.Value.TotalOf(s.Key))];
+    public IReadOnlyList<ServiceIngressTraffic> Totals => [.. _services.OrderBy(s => s.Key, StringComparer.Ordinal).Select(s => s.Value.GetTotals(s.Key))];
 
     /// <param name="service">Full name, or <c>-</c> for requests without a route.</param>
     public void Count(string service, int status, TimeSpan elapsed) =>
@@ -29,7 +29,7 @@ internal sealed class ServiceRequestCounters
             Interlocked.Add(ref _microseconds, (long)elapsed.TotalMicroseconds);
         }
 
-        public ServiceIngressTraffic TotalOf(string service) =>
+        public ServiceIngressTraffic GetTotals(string service) =>
             new(service, Interlocked.Read(ref _requests), Interlocked.Read(ref _failures), Interlocked.Read(ref _microseconds) / 1e6);
     }
 }

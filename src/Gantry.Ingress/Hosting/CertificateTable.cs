@@ -20,15 +20,15 @@ internal sealed class CertificateTable
     /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
     public TlsHandshakeCallbackOptions Handshakes => new()
     {
-        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(_proofs.TryGetValue(GetServerName(context), out var proof) && TlsAlpnChallengeCertificate.IsAskedBy(context.Connection)
+        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(_proofs.TryGetValue(GetServerName(context), out var proof) && TlsAlpnChallengeCertificate.IsRequestedBy(context.Connection)
             ? proof.Options
-            : OptionsFor(GetServerName(context), [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11])),
+            : CreateOptions(GetServerName(context), [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11])),
     };
 
     /// <summary>The TLS options for HTTP/3, which ACME servers do not use.</summary>
     public TlsHandshakeCallbackOptions QuicHandshakes => new()
     {
-        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(OptionsFor(GetServerName(context), [SslApplicationProtocol.Http3])),
+        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(CreateOptions(GetServerName(context), [SslApplicationProtocol.Http3])),
     };
 
     /// <summary>Certificates that cannot be read are left out; the manager checks them before it stores them.</summary>
@@ -39,7 +39,7 @@ internal sealed class CertificateTable
         var next = new Dictionary<string, LoadedCertificate>(StringComparer.Ordinal);
         foreach (var certificate in certificates.Where(c => c.Pem is not null))
         {
-            var shown = before.GetValueOrDefault(certificate.Pem!) ?? new LoadedCertificate(certificate.Pem!, ContextOf(certificate.Pem!));
+            var shown = before.GetValueOrDefault(certificate.Pem!) ?? new LoadedCertificate(certificate.Pem!, CreateContext(certificate.Pem!));
             foreach (var host in certificate.Hosts)
                 next.TryAdd(host, shown);
         }
@@ -50,7 +50,7 @@ internal sealed class CertificateTable
     // .NET decodes an international name, which certificates have in its ASCII form.
     private static string GetServerName(TlsHandshakeCallbackContext context) => new HostString(context.ClientHelloInfo.ServerName).ToUriComponent();
 
-    private SslServerAuthenticationOptions OptionsFor(string host, List<SslApplicationProtocol> protocols) => new()
+    private SslServerAuthenticationOptions CreateOptions(string host, List<SslApplicationProtocol> protocols) => new()
     {
         ServerCertificateContext = Find(host) ?? throw new AuthenticationException("There is no certificate for this host."),
         ApplicationProtocols = protocols,
@@ -66,7 +66,7 @@ internal sealed class CertificateTable
         return known.TryGetValue(name, out var shown) || (dot > 0 && known.TryGetValue($"*{name[dot..]}", out shown)) || known.TryGetValue("*", out shown) ? shown.Context : null;
     }
 
-    private static SslStreamCertificateContext ContextOf(string pem)
+    private static SslStreamCertificateContext CreateContext(string pem)
     {
         var chain = new X509Certificate2Collection();
         chain.ImportFromPem(pem);

@@ -24,7 +24,7 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
 
     /// <param name="https">The descriptor of the listening TCP socket.</param>
     /// <returns>Null without one, or without the library.</returns>
-    public static Http3Listener? Beside(ulong? https, IngressRuntimeFolder folder, TimeProvider time, ILogger log)
+    public static Http3Listener? CreateForSocket(ulong? https, IngressRuntimeFolder folder, TimeProvider time, ILogger log)
     {
         if (https is not { } descriptor || !QuicListener.IsSupported)
             return null;
@@ -33,7 +33,7 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
     }
 
     /// <summary>Tells clients that came over TLS that they may use HTTP/3 (RFC 9114 3.1.1).</summary>
-    public RequestDelegate Announcing(RequestDelegate answer) => http =>
+    public RequestDelegate WithAltSvcHeader(RequestDelegate answer) => http =>
     {
         if (_isListening && http.Request.IsHttps)
             http.Response.Headers.AltSvc = _altSvc;
@@ -43,7 +43,7 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
     /// <param name="create">Returns the server for an address, not started.</param>
     public async Task RunAsync(Func<IPEndPoint, WebApplication> create, CancellationToken finished)
     {
-        await using var turn = await TakeTurnAsync(finished);
+        await using var turn = await AcquireLockAsync(finished);
         if (turn is null)
             return;
         await using var server = create(address);
@@ -65,7 +65,7 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
     }
 
     /// <returns>Null if this process was finished first.</returns>
-    private async Task<FileStream?> TakeTurnAsync(CancellationToken finished)
+    private async Task<FileStream?> AcquireLockAsync(CancellationToken finished)
     {
         while (!finished.IsCancellationRequested)
         {

@@ -34,7 +34,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     private readonly ServiceRequestCounters _counters = new();
     private readonly PublicListenerOptions _listeners = new();
     private RequestHandler? _handler;
-    private IngressStatus _status = new("", IngressStatus.ProgramOf(Environment.ProcessPath ?? ""));
+    private IngressStatus _status = new("", IngressStatus.GetProgramIdentity(Environment.ProcessPath ?? ""));
 
     /// <param name="finished">
     /// Signals the server to stop accepting connections and exit when the last one closes.
@@ -42,23 +42,23 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     public async Task RunAsync(Action ready, CancellationToken finished)
     {
         var log = new AccessLog(Path.Combine(owner, "ingress-access.log"), time);
-        await using var open = Application(ListenPublic, builder => builder.Services.AddHttpForwarder());
+        await using var open = BuildApplication(ListenPublic, builder => builder.Services.AddHttpForwarder());
         _handler = new RequestHandler(new RequestForwarder(open.Services.GetRequiredService<IHttpForwarder>(), time), _counters, log, time);
-        var http3 = Http3Listener.Beside(sockets.Https, folder, time, _log);
-        open.Run(http3 is null ? _handler.AnswerAsync : http3.Announcing(_handler.AnswerAsync));
-        await RecallAsync(finished);
+        var http3 = Http3Listener.CreateForSocket(sockets.Https, folder, time, _log);
+        open.Run(http3 is null ? _handler.HandleAsync : http3.WithAltSvcHeader(_handler.HandleAsync));
+        await LoadSavedConfigurationAsync(finished);
 
-        var socket = folder.SocketOf(Environment.ProcessId);
-        await using var control = Application(kestrel => kestrel.ListenUnixSocket(socket), _ => { });
-        control.Run(ControlAsync);
+        var socket = folder.GetSocketPath(Environment.ProcessId);
+        await using var control = BuildApplication(kestrel => kestrel.ListenUnixSocket(socket), _ => { });
+        control.Run(HandleControlRequestAsync);
         await open.StartAsync(finished);
         await control.StartAsync(finished);
-        IngressRuntimeFolder.Link(folder.Control, socket);
+        IngressRuntimeFolder.ReplaceLink(folder.Control, socket);
         ready();
 
         using var ended = new CancellationTokenSource();
         var logging = log.RunAsync(ended.Token);
-        var quic = http3?.RunAsync(QuicApplication, finished) ?? Task.CompletedTask;
+        var quic = http3?.RunAsync(BuildQuicApplication, finished) ?? Task.CompletedTask;
         await Task.Delay(Timeout.InfiniteTimeSpan, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await control.StopAsync(CancellationToken.None);
         using var patience = new CancellationTokenSource(IngressServerProcess.Drain, time);
@@ -86,7 +86,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
                 listen.Use(next => async connection =>
                 {
                     if (_certificates.HasProofs)
-                        await TlsAlpnChallengeCertificate.RecognizeAsync(connection);
+                        await TlsAlpnChallengeCertificate.DetectChallengeAsync(connection);
                     await next(connection);
                 });
                 listen.UseHttps(_certificates.Handshakes);
@@ -94,9 +94,9 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         }
     }
 
-    private WebApplication QuicApplication(IPEndPoint address)
+    private WebApplication BuildQuicApplication(IPEndPoint address)
     {
-        var application = Application(
+        var application = BuildApplication(
             kestrel =>
             {
                 _listeners.Configure(kestrel);
@@ -107,11 +107,11 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
                 });
             },
             builder => builder.WebHost.UseQuic().UseKestrelHttpsConfiguration());
-        application.Run(_handler!.AnswerAsync);
+        application.Run(_handler!.HandleAsync);
         return application;
     }
 
-    private WebApplication Application(Action<KestrelServerOptions> listen, Action<WebApplicationBuilder> configure)
+    private WebApplication BuildApplication(Action<KestrelServerOptions> listen, Action<WebApplicationBuilder> configure)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(logs);
@@ -128,7 +128,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         return builder.Build();
     }
 
-    private async Task RecallAsync(CancellationToken ct)
+    private async Task LoadSavedConfigurationAsync(CancellationToken ct)
     {
         try
         {
@@ -145,7 +145,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     }
 
     /// <summary><c>GET</c> returns the status; <c>PUT</c> applies a configuration first.</summary>
-    private async Task ControlAsync(HttpContext context)
+    private async Task HandleControlRequestAsync(HttpContext context)
     {
         if (HttpMethods.IsPut(context.Request.Method))
         {
@@ -169,7 +169,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
             _listeners.Use(next.Limits ?? IngressLimits.Default);
             _certificates.Use(next.Certificates, next.Challenges);
             _handler!.Use(_tables.Build(next), next);
-            _status = _status with { Config = IngressStatus.HashOf(config) };
+            _status = _status with { Config = IngressStatus.ComputeHash(config) };
         }
         finally
         {

@@ -88,7 +88,7 @@ internal sealed class IngressServerProcess : IDisposable
     }
 
     /// <summary>The node has no ingress any more: open connections are not waited for.</summary>
-    public async Task GoneAsync()
+    public async Task WaitForRemovalAsync()
     {
         using var patience = new CancellationTokenSource(EndsWithin, _time);
         await _process.WaitForExitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -99,6 +99,6 @@ internal sealed class IngressServerProcess : IDisposable
     public void Dispose()
     {
         _process.Dispose();
-        File.Delete(_folder.SocketOf(Id));
+        File.Delete(_folder.GetSocketPath(Id));
     }
 }

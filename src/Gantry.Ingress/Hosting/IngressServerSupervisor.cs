@@ -112,7 +112,7 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
         current?.Finish();
         foreach (var process in _leaving.Concat(current is null ? [] : [current]))
         {
-            await process.GoneAsync();
+            await process.WaitForRemovalAsync();
             process.Dispose();
         }
 

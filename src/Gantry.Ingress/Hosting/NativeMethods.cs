@@ -42,7 +42,7 @@ internal static partial class NativeMethods
     /// take locked pages of the program's file back either.
     /// </summary>
     /// <returns>False if it may be swapped: locking needs CAP_IPC_LOCK.</returns>
-    public static bool AvoidSwap()
+    public static bool TryLockMemory()
     {
         if (!File.Exists("/proc/swaps") || !File.ReadLines("/proc/swaps").Skip(1).Any())
             return true;

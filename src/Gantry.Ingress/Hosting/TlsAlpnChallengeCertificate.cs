@@ -22,14 +22,14 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
 
     // Each configuration makes new ones, and most are never asked for.
-    private readonly Lazy<SslStreamCertificateContext> _certificate = new(() => SslStreamCertificateContext.Create(Made(challenge), null, offline: true));
+    private readonly Lazy<SslStreamCertificateContext> _certificate = new(() => SslStreamCertificateContext.Create(CreateCertificate(challenge), null, offline: true));
 
     public SslServerAuthenticationOptions Options => new() { ServerCertificateContext = _certificate.Value, ApplicationProtocols = [Protocol] };
 
     /// <summary>
     /// Peeks at the handshake to detect an ACME server: the certificate selection callback lacks this information.
     /// </summary>
-    public static async Task RecognizeAsync(ConnectionContext connection)
+    public static async Task DetectChallengeAsync(ConnectionContext connection)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
         patience.CancelAfter(HelloWithin);
@@ -46,7 +46,7 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
         }
     }
 
-    public static bool IsAskedBy(ConnectionContext connection) => connection.Items.ContainsKey(Protocol);
+    public static bool IsRequestedBy(ConnectionContext connection) => connection.Items.ContainsKey(Protocol);
 
     private static async Task<bool> HasReadAsync(ConnectionContext connection, CancellationToken ct)
     {
@@ -70,7 +70,7 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
         return buffer.Length >= HeaderBytes + BinaryPrimitives.ReadUInt16BigEndian(header[3..]);
     }
 
-    private static X509Certificate2 Made(AcmeChallenge challenge)
+    private static X509Certificate2 CreateCertificate(AcmeChallenge challenge)
     {
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var names = new SubjectAlternativeNameBuilder();

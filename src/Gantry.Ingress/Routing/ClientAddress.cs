@@ -7,6 +7,6 @@ namespace Gantry.Ingress.Routing;
 internal static class ClientAddress
 {
     /// <returns>Null if it is unknown.</returns>
-    public static IPAddress? Of(HttpContext http) =>
+    public static IPAddress? FromContext(HttpContext http) =>
         http.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : http.Connection.RemoteIpAddress;
 }

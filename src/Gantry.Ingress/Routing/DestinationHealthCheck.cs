@@ -29,12 +29,12 @@ internal sealed class DestinationHealthCheck : IDisposable
         do
         {
             using var late = new CancellationTokenSource(request.Check.Interval, time);
-            _isHealthy = await PassesAsync(request, late.Token);
+            _isHealthy = await ProbeAsync(request, late.Token);
         }
         while (await _timer.WaitForNextTickAsync(CancellationToken.None));
     }
 
-    private async Task<bool> PassesAsync(HealthCheckRequest request, CancellationToken ct)
+    private async Task<bool> ProbeAsync(HealthCheckRequest request, CancellationToken ct)
     {
         if (!Destination.TryBegin())
             return false;

@@ -26,7 +26,7 @@ internal sealed class HtpasswdFile(string text)
     public string Text => text;
 
     /// <param name="authorization">The header, or an empty text.</param>
-    public async ValueTask<bool> AdmitsAsync(string authorization, CancellationToken ct)
+    public async ValueTask<bool> AuthenticateAsync(string authorization, CancellationToken ct)
     {
         if (!authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))
             return false;
@@ -60,7 +60,7 @@ internal sealed class HtpasswdFile(string text)
     {
         if (hash.StartsWith("$2", StringComparison.Ordinal))
             return IsBcrypt(password, hash);
-        var computed = hash.StartsWith("{SHA}", StringComparison.Ordinal) ? Sha1(password) : hash.Split('$') is ["", "apr1", var salt, _] ? Apr1(password, salt) : null;
+        var computed = hash.StartsWith("{SHA}", StringComparison.Ordinal) ? HashSha1(password) : hash.Split('$') is ["", "apr1", var salt, _] ? HashApr1(password, salt) : null;
         return computed is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(computed), Encoding.UTF8.GetBytes(hash));
     }
 
@@ -77,10 +77,10 @@ internal sealed class HtpasswdFile(string text)
     }
 
 #pragma warning disable CA5350, CA5351 // The formats of files that exist.
-    private static string Sha1(string password) => "{SHA}" + Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(password)));
+    private static string HashSha1(string password) => "{SHA}" + Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(password)));
 
     /// <summary>Apache's variant of MD5 crypt, a thousand rounds.</summary>
-    private static string Apr1(string password, string salt)
+    private static string HashApr1(string password, string salt)
     {
         var (word, grain) = (Encoding.UTF8.GetBytes(password), Encoding.ASCII.GetBytes(salt));
         var second = MD5.HashData([.. word, .. grain, .. word]);
@@ -96,12 +96,12 @@ internal sealed class HtpasswdFile(string text)
             hash = MD5.HashData([.. isOdd ? word : hash, .. round % 3 == 0 ? [] : grain, .. round % 7 == 0 ? [] : word, .. isOdd ? hash : word]);
         }
 
-        return $"$apr1${salt}${Encoded(hash)}";
+        return $"$apr1${salt}${Encode(hash)}";
     }
 #pragma warning restore CA5350, CA5351
 
     // Three bytes at a time in an order of their own, six bits a letter, the lowest first.
-    private static string Encoded(byte[] hash)
+    private static string Encode(byte[] hash)
     {
         const string Letters = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
         var text = new StringBuilder();

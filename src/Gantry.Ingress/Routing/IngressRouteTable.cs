@@ -22,7 +22,7 @@ internal sealed class IngressRouteTable
         var byHost = routes
             .SelectMany(r => r.Rule.Hosts.DefaultIfEmpty(""), (route, host) => (host, route))
             .GroupBy(r => r.host, r => r.route, StringComparer.Ordinal)
-            .ToDictionary(g => g.Key, g => EntriesOf(g), StringComparer.Ordinal);
+            .ToDictionary(g => g.Key, g => BuildEntries(g), StringComparer.Ordinal);
         _everyHost = byHost.GetValueOrDefault("") ?? [];
         _exact = byHost.Where(h => h.Key.Length > 0 && !h.Key.StartsWith(Wildcard, StringComparison.Ordinal)).ToDictionary(StringComparer.Ordinal);
         _wildcards = byHost.Where(h => h.Key.StartsWith(Wildcard, StringComparison.Ordinal)).ToDictionary(h => h.Key[Wildcard.Length..], h => h.Value, StringComparer.Ordinal);
@@ -45,14 +45,14 @@ internal sealed class IngressRouteTable
     {
         foreach (var entry in entries)
         {
-            if (entry.Holds(path))
+            if (entry.Matches(path))
                 return entry.Route;
         }
 
         return null;
     }
 
-    private static PathPrefixRoute[] EntriesOf(IEnumerable<ServiceRoute> routes) =>
+    private static PathPrefixRoute[] BuildEntries(IEnumerable<ServiceRoute> routes) =>
     [
         .. from route in routes
            from path in route.Rule.Paths.DefaultIfEmpty("/")
@@ -65,7 +65,7 @@ internal sealed class IngressRouteTable
     /// <param name="IsOpenEnded">The prefix may end within a segment.</param>
     private sealed record PathPrefixRoute(string Prefix, bool IsOpenEnded, ServiceRoute Route)
     {
-        public bool Holds(string path) =>
+        public bool Matches(string path) =>
             path.StartsWith(Prefix, StringComparison.Ordinal) && (IsOpenEnded || path.Length == Prefix.Length || path[Prefix.Length] == '/');
     }
 }

@@ -18,33 +18,33 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
         var (destinations, gates, checks) = (_destinations, _gates, _checks);
         (_destinations, _gates, _checks) = ([], [], []);
         var passwords = config.Passwords.Where(p => p.Text is not null).ToDictionary(p => p.Secret, p => new HtpasswdFile(p.Text!), StringComparer.Ordinal);
-        var table = new IngressRouteTable([.. config.Services.SelectMany(RoutesOf)]);
+        var table = new IngressRouteTable([.. config.Services.SelectMany(BuildRoutes)]);
         foreach (var (_, gone) in destinations.Where(d => !_destinations.ContainsKey(d.Key)))
             gone.Retire(drain);
         foreach (var gone in gates.Where(g => !_gates.ContainsKey(g.Key)).Select(g => g.Value).Concat<IDisposable>(checks.Values.Except(_checks.Values)))
             gone.Dispose();
         return table;
 
-        IEnumerable<ServiceRoute> RoutesOf(IngressBackendService service) =>
+        IEnumerable<ServiceRoute> BuildRoutes(IngressBackendService service) =>
             from route in service.Routes
-            let tasks = service.Backends.Select(address => Of(address, service.PortOf(address, route))).ToList()
-            select new ServiceRoute(route, new Upstream(service.FullName, tasks) { Policy = route.Policy, IsPaused = service.IsPaused, Checks = ChecksOf(route, tasks, checks) }, GateOf(service, route))
+            let tasks = service.Backends.Select(address => GetOrAddDestination(address, service.GetPort(address, route))).ToList()
+            select new ServiceRoute(route, new Upstream(service.FullName, tasks) { Policy = route.Policy, IsPaused = service.IsPaused, Checks = BuildHealthChecks(route, tasks, checks) }, GetOrAddAccessCheck(service, route))
             {
-                AuthUpstream = FindAuthUpstream(config, service, route, Of),
+                AuthUpstream = FindAuthUpstream(config, service, route, GetOrAddDestination),
             };
 
-        Destination Of(string address, int port)
+        Destination GetOrAddDestination(string address, int port)
         {
             if (!_destinations.TryGetValue((address, port), out var destination))
                 _destinations[(address, port)] = destination = destinations.GetValueOrDefault((address, port)) ?? new Destination(address, port, time);
             return destination;
         }
 
-        RouteAccessCheck GateOf(IngressBackendService service, IngressRoute route)
+        RouteAccessCheck GetOrAddAccessCheck(IngressBackendService service, IngressRoute route)
         {
             var key = $"{service.FullName} {string.Join(' ', route.Claims)}";
             var passwordFile = route.BasicAuth is { } secret ? passwords.GetValueOrDefault(secret) : null;
-            return _gates[key] = gates.GetValueOrDefault(key) is { } known && known.IsFor(route, passwordFile) ? known : new RouteAccessCheck(route, passwordFile);
+            return _gates[key] = gates.GetValueOrDefault(key) is { } known && known.Matches(route, passwordFile) ? known : new RouteAccessCheck(route, passwordFile);
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
         return new Upstream(name, [.. addresses.Select(address => getDestination(address, new Uri(policy.Address).Port))]);
     }
 
-    private List<DestinationHealthCheck>? ChecksOf(IngressRoute route, List<Destination> tasks, Dictionary<(Destination, HealthCheckRequest), DestinationHealthCheck> before)
+    private List<DestinationHealthCheck>? BuildHealthChecks(IngressRoute route, List<Destination> tasks, Dictionary<(Destination, HealthCheckRequest), DestinationHealthCheck> before)
     {
         if (route.Health is null)
             return null;

@@ -27,14 +27,14 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
     /// <summary>
     /// Whether this check still matches the route, so that it can be reused with its rate limit state.
     /// </summary>
-    public bool IsFor(IngressRoute other, HtpasswdFile? others) =>
+    public bool Matches(IngressRoute other, HtpasswdFile? others) =>
         rule.RateLimit == other.RateLimit && rule.BasicAuth == other.BasicAuth && passwords?.Text == others?.Text && rule.MaxBodyBytes == other.MaxBodyBytes
         && rule.Maintenance == other.Maintenance && rule.Allow.SequenceEqual(other.Allow) && rule.Deny.SequenceEqual(other.Deny);
 
     /// <returns>Null if the request may pass.</returns>
-    public async ValueTask<DirectResponse?> RefuseAsync(HttpContext http)
+    public async ValueTask<DirectResponse?> CheckAsync(HttpContext http)
     {
-        var client = ClientAddress.Of(http) ?? IPAddress.None;
+        var client = ClientAddress.FromContext(http) ?? IPAddress.None;
         if (!IsAllowed(client))
             return new DirectResponse(StatusCodes.Status403Forbidden, "This route is closed, or not open to your IP address.");
         if (_limiter is not null && !IsWithinLimit(client))
@@ -43,14 +43,14 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
             return new DirectResponse(StatusCodes.Status401Unauthorized, "A user name and password are required.", "WWW-Authenticate", "Basic realm=\"restricted\", charset=\"UTF-8\"");
         if (rule.Maintenance is { } text)
             return new DirectResponse(StatusCodes.Status503ServiceUnavailable, text, "Retry-After", "60");
-        return IsTooLarge(http) ? new DirectResponse(StatusCodes.Status413PayloadTooLarge, LimitText(rule)) : null;
+        return IsTooLarge(http) ? new DirectResponse(StatusCodes.Status413PayloadTooLarge, FormatBodyLimitMessage(rule)) : null;
     }
 
-    public static string LimitText(IngressRoute rule) => $"The request body is too large: the limit is {rule.MaxBodyBytes} bytes.";
+    public static string FormatBodyLimitMessage(IngressRoute rule) => $"The request body is too large: the limit is {rule.MaxBodyBytes} bytes.";
 
     public void Dispose() => _limiter?.Dispose();
 
-    private ValueTask<bool> IsKnownUserAsync(HttpContext http) => passwords?.AdmitsAsync(http.Request.Headers.Authorization.ToString(), http.RequestAborted) ?? ValueTask.FromResult(false);
+    private ValueTask<bool> IsKnownUserAsync(HttpContext http) => passwords?.AuthenticateAsync(http.Request.Headers.Authorization.ToString(), http.RequestAborted) ?? ValueTask.FromResult(false);
 
     private bool IsAllowed(IPAddress client) => !_deny.Any(r => r.Contains(client)) && (_allow.Length == 0 || _allow.Any(r => r.Contains(client)));
 

@@ -35,20 +35,20 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
             left = working;
         if (left.Count <= 1)
             return left.Count == 0 ? null : left[0];
-        return preferred is not null && left.FirstOrDefault(d => d.Id == preferred) is { } before ? before : ByPolicy(left, client);
+        return preferred is not null && left.FirstOrDefault(d => d.Id == preferred) is { } before ? before : SelectByPolicy(left, client);
     }
 
-    private Destination ByPolicy(IReadOnlyList<Destination> left, IPAddress? client) => Policy switch
+    private Destination SelectByPolicy(IReadOnlyList<Destination> left, IPAddress? client) => Policy switch
     {
-        LoadBalancingPolicy.LeastRequests => LeastOf(left),
+        LoadBalancingPolicy.LeastRequests => SelectLeastRequests(left),
         LoadBalancingPolicy.Random => left[RandomNumberGenerator.GetInt32(left.Count)],
-        LoadBalancingPolicy.PowerOfTwo => LeastOf([left[RandomNumberGenerator.GetInt32(left.Count)], left[RandomNumberGenerator.GetInt32(left.Count)]]),
-        LoadBalancingPolicy.Hash => left[(int)(HashOf(client) % (uint)left.Count)],
+        LoadBalancingPolicy.PowerOfTwo => SelectLeastRequests([left[RandomNumberGenerator.GetInt32(left.Count)], left[RandomNumberGenerator.GetInt32(left.Count)]]),
+        LoadBalancingPolicy.Hash => left[(int)(ComputeHash(client) % (uint)left.Count)],
         LoadBalancingPolicy.RoundRobin or LoadBalancingPolicy.Unrecognized or _ => left[(int)(Interlocked.Increment(ref _next) % (uint)left.Count)],
     };
 
     // Rotate the starting point, or the first destination would get all requests of an idle service.
-    private Destination LeastOf(IReadOnlyList<Destination> left)
+    private Destination SelectLeastRequests(IReadOnlyList<Destination> left)
     {
         var start = Interlocked.Increment(ref _next);
         var least = left[(int)(start % (uint)left.Count)];
@@ -61,5 +61,5 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
         return least;
     }
 
-    private static uint HashOf(IPAddress? client) => BitConverter.ToUInt32(SHA256.HashData((client ?? IPAddress.None).GetAddressBytes()));
+    private static uint ComputeHash(IPAddress? client) => BitConverter.ToUInt32(SHA256.HashData((client ?? IPAddress.None).GetAddressBytes()));
 }

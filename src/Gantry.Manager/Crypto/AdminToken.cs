@@ -20,7 +20,7 @@ internal sealed class AdminToken
         JustMade = justMade;
     }
 
-    /// <summary>The token itself, until <see cref="Keep"/> is called: written only to the caller's context file.</summary>
+    /// <summary>The token itself, until <see cref="Save"/> is called: written only to the caller's context file.</summary>
     public string? JustMade { get; }
 
     /// <summary>Loads the stored token, or creates a new one.</summary>
@@ -30,14 +30,14 @@ internal sealed class AdminToken
             return new AdminToken(keys, Convert.FromHexString(known.Trim()), null);
 
         var token = Prefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes));
-        return new AdminToken(keys, HashOf(token), token);
+        return new AdminToken(keys, ComputeHash(token), token);
     }
 
     /// <summary>Stores the token's hash. Call it once the user has the token: after a crash before that, a new one is created.</summary>
-    public void Keep() => _keys.Write(HashFile, Convert.ToHexStringLower(_hash));
+    public void Save() => _keys.Write(HashFile, Convert.ToHexStringLower(_hash));
 
     /// <summary>Compares in constant time.</summary>
-    public bool Matches(string? token) => CryptographicOperations.FixedTimeEquals(HashOf(token ?? ""), _hash);
+    public bool Matches(string? token) => CryptographicOperations.FixedTimeEquals(ComputeHash(token ?? ""), _hash);
 
-    private static byte[] HashOf(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
+    private static byte[] ComputeHash(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 }

@@ -30,12 +30,12 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
         if (keys.Read(CertificateFile) is not { } certificate || keys.Read(KeyFile) is not { } key)
             return null;
         var issuing = X509Certificate2.CreateFromPem(certificate, key);
-        return new ClusterCaKeys(issuing, Certificate(BeforeFile), Certificate(CrossSignedFile));
+        return new ClusterCaKeys(issuing, ReadCertificate(BeforeFile), ReadCertificate(CrossSignedFile));
     }
 
     public void WriteFirst(ClusterCaKeys made)
     {
-        keys.Write(KeyFile, KeyOf(made));
+        keys.Write(KeyFile, ExportKey(made));
         keys.Write(CertificateFile, made.Issuing.ExportCertificatePem());
     }
 
@@ -44,10 +44,10 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
     {
         if (next is not { Before: { } before, CrossSigned: { } crossSigned })
             throw new InvalidOperationException("The new CA is not signed by the previous CA.");
-        var text = string.Join('\n', KeyOf(next), next.Issuing.ExportCertificatePem(), crossSigned.ExportCertificatePem(), before.ExportCertificatePem());
-        Failpoint.Pass("ca.before-next");
+        var text = string.Join('\n', ExportKey(next), next.Issuing.ExportCertificatePem(), crossSigned.ExportCertificatePem(), before.ExportCertificatePem());
+        Failpoint.Hit("ca.before-next");
         keys.Write(NextFile, text);
-        Failpoint.Pass("ca.after-next");
+        Failpoint.Hit("ca.after-next");
         PutInPlace(text);
     }
 
@@ -56,29 +56,29 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
     // Idempotent: all that it needs is in the text, whose file is deleted last.
     private void PutInPlace(string next)
     {
-        var certificates = Certificates(next);
+        var certificates = ParseCertificates(next);
         var (issuing, crossSigned, before) = (certificates[0], certificates[1], certificates[2]);
         using var key = ECDsa.Create();
         key.ImportFromPem(next);
         keys.Write(BeforeFile, before.ExportCertificatePem());
         keys.Write(CrossSignedFile, crossSigned.ExportCertificatePem());
         keys.Write(KeyFile, key.ExportPkcs8PrivateKeyPem());
-        Failpoint.Pass("ca.between-files");
+        Failpoint.Hit("ca.between-files");
         keys.Write(CertificateFile, issuing.ExportCertificatePem());
-        Failpoint.Pass("ca.after-files");
+        Failpoint.Hit("ca.after-files");
         keys.Delete(NextFile);
     }
 
-    private X509Certificate2? Certificate(string file) => keys.Read(file) is { } pem ? X509Certificate2.CreateFromPem(pem) : null;
+    private X509Certificate2? ReadCertificate(string file) => keys.Read(file) is { } pem ? X509Certificate2.CreateFromPem(pem) : null;
 
-    private static X509Certificate2Collection Certificates(string pem)
+    private static X509Certificate2Collection ParseCertificates(string pem)
     {
         var all = new X509Certificate2Collection();
         all.ImportFromPem(pem);
         return all;
     }
 
-    private static string KeyOf(ClusterCaKeys authority)
+    private static string ExportKey(ClusterCaKeys authority)
     {
         using var key = authority.Issuing.GetECDsaPrivateKey() ?? throw new InvalidOperationException("The CA certificate has no private key.");
         return key.ExportPkcs8PrivateKeyPem();

@@ -27,18 +27,18 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     public IReadOnlyList<X509Certificate2> Accepted { get; } = Before is null ? [Issuing] : [Issuing, Before];
 
     /// <summary>Fingerprints of the accepted CAs, in the same order.</summary>
-    public IReadOnlyList<string> Fingerprints { get; } = FingerprintsOf(Issuing, Before);
+    public IReadOnlyList<string> Fingerprints { get; } = GetFingerprints(Issuing, Before);
 
     /// <summary>The fingerprints separated by commas: sent in responses to heartbeats, so formatted only once.</summary>
-    public string AllFingerprints { get; } = string.Join(',', FingerprintsOf(Issuing, Before));
+    public string AllFingerprints { get; } = string.Join(',', GetFingerprints(Issuing, Before));
 
-    public static string FingerprintOf(X509Certificate2 authority) => StableHash.Sha256Hex(authority.RawData);
+    public static string GetFingerprint(X509Certificate2 authority) => StableHash.ComputeSha256Hex(authority.RawData);
 
     /// <summary>Creates a self-signed CA, ECDSA P-256, valid for ten years.</summary>
-    public static ClusterCaKeys Make(DateTimeOffset now)
+    public static ClusterCaKeys Create(DateTimeOffset now)
     {
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return new ClusterCaKeys(AuthorityRequest(pair).CreateSelfSigned(now - ClusterCertificateAuthority.Backdated, now + AuthorityLifetime));
+        return new ClusterCaKeys(CreateAuthorityRequest(pair).CreateSelfSigned(now - ClusterCertificateAuthority.Backdated, now + AuthorityLifetime));
     }
 
     /// <summary>
@@ -46,13 +46,13 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     /// as self-issued (RFC 5280, 6.1): with any other name it would violate the path length of the previous CA, which
     /// allows no intermediates.
     /// </summary>
-    public ClusterCaKeys Successor(DateTimeOffset now)
+    public ClusterCaKeys CreateSuccessor(DateTimeOffset now)
     {
-        var made = Make(now).Issuing;
+        var made = Create(now).Issuing;
         using var pair = made.GetECDsaPrivateKey() ?? throw new InvalidOperationException("The new CA certificate has no private key.");
-        var request = AuthorityRequest(pair);
-        request.CertificateExtensions.Add(IssuedBy(Issuing));
-        return new ClusterCaKeys(made, PublicOf(Issuing), Sign(request, now, AuthorityLifetime));
+        var request = CreateAuthorityRequest(pair);
+        request.CertificateExtensions.Add(CreateAuthorityKeyIdentifier(Issuing));
+        return new ClusterCaKeys(made, WithoutPrivateKey(Issuing), Sign(request, now, AuthorityLifetime));
     }
 
     public ClusterCaKeys WithoutBefore() => new(Issuing, null, CrossSigned);
@@ -66,7 +66,7 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
             alternatives.AddDnsName(name);
         foreach (var address in addresses.Distinct())
             alternatives.AddIpAddress(address);
-        var request = RequestFor("gantry-server", new PublicKey(pair), ServerUse);
+        var request = CreateRequest("gantry-server", new PublicKey(pair), ServerUse);
         request.CertificateExtensions.Add(alternatives.Build());
         using var issued = Sign(request, now, ClusterCertificateAuthority.ServerLifetime);
         return issued.CopyWithPrivateKey(pair);
@@ -77,21 +77,21 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     /// request.
     /// </summary>
     public X509Certificate2 IssueNode(PublicKey key, NodeId node, TimeSpan life, DateTimeOffset now) =>
-        Sign(RequestFor(node.ToString(), key, ClientUse), now, life);
+        Sign(CreateRequest(node.ToString(), key, ClientUse), now, life);
 
     /// <summary>
     /// Finds the CA that issued a node's certificate. The caller must check whether it is currently valid and not
     /// revoked.
     /// </summary>
     /// <returns>The CA's fingerprint; null when none of the accepted CAs issued it.</returns>
-    public string? IssuerOfNode(X509Certificate2 certificate) =>
-        Accepted.FirstOrDefault(authority => HasIssuedToNode(authority, certificate)) is { } issuer ? FingerprintOf(issuer) : null;
+    public string? FindNodeIssuer(X509Certificate2 certificate) =>
+        Accepted.FirstOrDefault(authority => HasIssuedToNode(authority, certificate)) is { } issuer ? GetFingerprint(issuer) : null;
 
     // Check one CA at a time: if two have the same name, a certificate without an authority key identifier is matched
     // by name only.
     private static bool HasIssuedToNode(X509Certificate2 authority, X509Certificate2 certificate)
     {
-        using var chain = new X509Chain { ChainPolicy = ClusterCertificateValidator.PolicyOf([authority]) };
+        using var chain = new X509Chain { ChainPolicy = ClusterCertificateValidator.CreatePolicy([authority]) };
         chain.ChainPolicy.ApplicationPolicy.Add(new Oid(ClientUse));
 
         // Validity is checked against the manager's own clock, and reported separately from a foreign signature.
@@ -99,12 +99,12 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
         return chain.Build(certificate);
     }
 
-    private static IReadOnlyList<string> FingerprintsOf(X509Certificate2 issuing, X509Certificate2? before) =>
-        before is null ? [FingerprintOf(issuing)] : [FingerprintOf(issuing), FingerprintOf(before)];
+    private static IReadOnlyList<string> GetFingerprints(X509Certificate2 issuing, X509Certificate2? before) =>
+        before is null ? [GetFingerprint(issuing)] : [GetFingerprint(issuing), GetFingerprint(before)];
 
-    private static X509Certificate2 PublicOf(X509Certificate2 certificate) => X509CertificateLoader.LoadCertificate(certificate.RawData);
+    private static X509Certificate2 WithoutPrivateKey(X509Certificate2 certificate) => X509CertificateLoader.LoadCertificate(certificate.RawData);
 
-    private static CertificateRequest AuthorityRequest(ECDsa pair)
+    private static CertificateRequest CreateAuthorityRequest(ECDsa pair)
     {
         var request = new CertificateRequest(Name, pair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
@@ -113,16 +113,16 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
         return request;
     }
 
-    private static X509AuthorityKeyIdentifierExtension IssuedBy(X509Certificate2 authority) =>
+    private static X509AuthorityKeyIdentifierExtension CreateAuthorityKeyIdentifier(X509Certificate2 authority) =>
         X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, includeKeyIdentifier: true, includeIssuerAndSerial: false);
 
-    private CertificateRequest RequestFor(string name, PublicKey key, string use)
+    private CertificateRequest CreateRequest(string name, PublicKey key, string use)
     {
         var request = new CertificateRequest(new X500DistinguishedName($"CN={name}"), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(use)], false));
-        request.CertificateExtensions.Add(IssuedBy(Issuing));
+        request.CertificateExtensions.Add(CreateAuthorityKeyIdentifier(Issuing));
         return request;
     }
 

@@ -40,7 +40,7 @@ internal sealed class ClusterCertificateAuthority
         var files = new ClusterCaFiles(keys);
         if (files.Read() is { } known)
             return new ClusterCertificateAuthority(files, known);
-        var made = ClusterCaKeys.Make(now);
+        var made = ClusterCaKeys.Create(now);
         files.WriteFirst(made);
         return new ClusterCertificateAuthority(files, made);
     }
@@ -56,7 +56,7 @@ internal sealed class ClusterCertificateAuthority
         {
             if (_keys.Fingerprint == fingerprint)
             {
-                var next = _keys.Successor(now);
+                var next = _keys.CreateSuccessor(now);
                 _files.Replace(next);
                 Volatile.Write(ref _keys, next);
             }

@@ -41,7 +41,7 @@ internal sealed class DataKeyCipher
 
     private IReadOnlyList<byte[]> Keys => Ring.Keys;
 
-    public static DataKeyCipher Locked() => new();
+    public static DataKeyCipher CreateLocked() => new();
 
     /// <summary>Unlocks it with the keys of another one.</summary>
     public void Unlock(DataKeyCipher opened) => _ring = opened.Ring;
@@ -65,7 +65,7 @@ internal sealed class DataKeyCipher
     }
 
     /// <summary>Equal for equal values, and useless for guessing them without the key. Changes with the data key.</summary>
-    public string Fingerprint(ReadOnlySpan<byte> plain) => Convert.ToHexStringLower(HMACSHA256.HashData(Keys[0], plain));
+    public string ComputeFingerprint(ReadOnlySpan<byte> plain) => Convert.ToHexStringLower(HMACSHA256.HashData(Keys[0], plain));
 
     /// <exception cref="CryptographicException">Encrypted with another key, or modified since.</exception>
     public byte[] Open(ReadOnlySpan<byte> box)

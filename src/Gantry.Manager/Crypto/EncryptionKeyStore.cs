@@ -24,9 +24,9 @@ internal sealed class EncryptionKeyStore
     public string Path { get; }
 
     /// <summary>Whether the data key is encrypted with a passphrase.</summary>
-    public bool HasPassphrase => File.Exists(PathOf(ProtectedFile));
+    public bool HasPassphrase => File.Exists(GetPath(ProtectedFile));
 
-    public static EncryptionKeyStore In(string dataDirectory)
+    public static EncryptionKeyStore FromDataDirectory(string dataDirectory)
     {
         var path = System.IO.Path.Combine(dataDirectory, "keys");
         Directory.CreateDirectory(path, OwnerOnly);
@@ -35,26 +35,26 @@ internal sealed class EncryptionKeyStore
 
     /// <returns>Null when there is no data key yet.</returns>
     /// <exception cref="CryptographicException">The master key is missing or does not match the data key. Nothing was changed.</exception>
-    public DataKeyCipher? FindBox()
+    public DataKeyCipher? FindCipher()
     {
-        if (!File.Exists(PathOf(DataFile)))
+        if (!File.Exists(GetPath(DataFile)))
             return null;
-        if (!File.Exists(PathOf(MasterFile)))
-            throw new CryptographicException($"The master key {PathOf(MasterFile)} is missing. Restore it from a backup of this data directory.");
-        var master = new DataKeyCipher(File.ReadAllBytes(PathOf(MasterFile)));
-        var wrapped = File.ReadAllBytes(PathOf(DataFile));
+        if (!File.Exists(GetPath(MasterFile)))
+            throw new CryptographicException($"The master key {GetPath(MasterFile)} is missing. Restore it from a backup of this data directory.");
+        var master = new DataKeyCipher(File.ReadAllBytes(GetPath(MasterFile)));
+        var wrapped = File.ReadAllBytes(GetPath(DataFile));
         return master.CanOpen(wrapped)
-            ? BoxOf([.. master.Open(wrapped).Chunk(DataKeyCipher.KeyLength)], master)
-            : throw new CryptographicException($"The master key {PathOf(MasterFile)} does not match the data key next to it. Restore both from the same backup of this data directory.");
+            ? CreateCipher([.. master.Open(wrapped).Chunk(DataKeyCipher.KeyLength)], master)
+            : throw new CryptographicException($"The master key {GetPath(MasterFile)} does not match the data key next to it. Restore both from the same backup of this data directory.");
     }
 
     /// <returns>Null when the passphrase is wrong.</returns>
     /// <exception cref="InvalidOperationException">The keys have no passphrase.</exception>
-    public DataKeyCipher? FindBox(string passphrase)
+    public DataKeyCipher? FindCipher(string passphrase)
     {
         if (!HasPassphrase)
             throw new InvalidOperationException("The secrets are not protected by a passphrase.");
-        var file = File.ReadAllBytes(PathOf(ProtectedFile));
+        var file = File.ReadAllBytes(GetPath(ProtectedFile));
         var master = new PassphraseDerivedKey(file.AsSpan(0, PassphraseDerivedKey.SaltLength).ToArray(), passphrase);
         var wrapped = file.AsSpan(PassphraseDerivedKey.SaltLength);
         if (!master.Box.CanOpen(wrapped))
@@ -80,33 +80,33 @@ internal sealed class EncryptionKeyStore
     {
         var master = RandomNumberGenerator.GetBytes(DataKeyCipher.KeyLength);
         Write(MasterFile, master);
-        box.MoveTo(SaveBeside(new DataKeyCipher(master)));
+        box.MoveTo(CreateKeySaver(new DataKeyCipher(master)));
         Delete(ProtectedFile);
     }
 
     /// <summary>Creates the keys of a new data folder.</summary>
-    public DataKeyCipher MakeBox()
+    public DataKeyCipher CreateKeys()
     {
-        if (!File.Exists(PathOf(MasterFile)))
+        if (!File.Exists(GetPath(MasterFile)))
             Write(MasterFile, RandomNumberGenerator.GetBytes(DataKeyCipher.KeyLength));
-        var box = BoxOf([], new DataKeyCipher(File.ReadAllBytes(PathOf(MasterFile))));
+        var box = CreateCipher([], new DataKeyCipher(File.ReadAllBytes(GetPath(MasterFile))));
         box.AddKey();
         return box;
     }
 
     /// <returns>Null when the file does not exist.</returns>
-    public string? Read(string name) => File.Exists(PathOf(name)) ? File.ReadAllText(PathOf(name)) : null;
+    public string? Read(string name) => File.Exists(GetPath(name)) ? File.ReadAllText(GetPath(name)) : null;
 
     public void Write(string name, string text) => Write(name, System.Text.Encoding.UTF8.GetBytes(text));
 
     /// <summary>Does nothing when the file does not exist.</summary>
-    public void Delete(string name) => File.Delete(PathOf(name));
+    public void Delete(string name) => File.Delete(GetPath(name));
 
-    private DataKeyCipher BoxOf(IReadOnlyList<byte[]> dataKeys, DataKeyCipher master) => new(dataKeys, SaveBeside(master));
+    private DataKeyCipher CreateCipher(IReadOnlyList<byte[]> dataKeys, DataKeyCipher master) => new(dataKeys, CreateKeySaver(master));
 
-    private Action<IReadOnlyList<byte[]>> SaveBeside(DataKeyCipher master) => keys => Write(DataFile, master.Seal(keys.SelectMany(k => k).ToArray()));
+    private Action<IReadOnlyList<byte[]>> CreateKeySaver(DataKeyCipher master) => keys => Write(DataFile, master.Seal(keys.SelectMany(k => k).ToArray()));
 
-    private void Write(string name, byte[] bytes) => DurableFile.Write(PathOf(name), bytes);
+    private void Write(string name, byte[] bytes) => DurableFile.Write(GetPath(name), bytes);
 
-    private string PathOf(string name) => System.IO.Path.Combine(Path, name);
+    private string GetPath(string name) => System.IO.Path.Combine(Path, name);
 }

@@ -24,10 +24,10 @@ internal sealed class LoginRateLimiter(TimeProvider time)
     /// <returns>How long to wait instead; null if it may be tried now.</returns>
     public TimeSpan? Begin(IPAddress? client, string user)
     {
-        var (address, name, now) = (SourceOf(client), user.GetHashCode(StringComparison.Ordinal), time.GetUtcNow());
+        var (address, name, now) = (GetSourceKey(client), user.GetHashCode(StringComparison.Ordinal), time.GetUtcNow());
         lock (_lock)
         {
-            var (ofAddress, ofUser) = (Current(_ofAddresses, address, now), Current(_ofUsers, name, now));
+            var (ofAddress, ofUser) = (GetAttempts(_ofAddresses, address, now), GetAttempts(_ofUsers, name, now));
             if (ofAddress.Count >= (ofUser.Count >= MostFailures ? 1 : MostFailures))
                 return ofAddress.Until - now;
             _ofAddresses[address] = ofAddress with { Count = ofAddress.Count + 1 };
@@ -37,16 +37,16 @@ internal sealed class LoginRateLimiter(TimeProvider time)
     }
 
     /// <summary>Removes a successful attempt from the count.</summary>
-    public void Succeed(IPAddress? client, string user)
+    public void RecordSuccess(IPAddress? client, string user)
     {
         lock (_lock)
         {
-            Forgive(_ofAddresses, SourceOf(client));
-            Forgive(_ofUsers, user.GetHashCode(StringComparison.Ordinal));
+            RemoveAttempt(_ofAddresses, GetSourceKey(client));
+            RemoveAttempt(_ofUsers, user.GetHashCode(StringComparison.Ordinal));
         }
     }
 
-    private static Attempts Current<TKey>(Dictionary<TKey, Attempts> attempts, TKey key, DateTimeOffset now)
+    private static Attempts GetAttempts<TKey>(Dictionary<TKey, Attempts> attempts, TKey key, DateTimeOffset now)
         where TKey : notnull
     {
         if (attempts.Count >= MostEntries)
@@ -58,14 +58,14 @@ internal sealed class LoginRateLimiter(TimeProvider time)
         return attempts.GetValueOrDefault(key) is { } known && known.Until > now ? known : new Attempts(0, now + Window);
     }
 
-    private static void Forgive<TKey>(Dictionary<TKey, Attempts> attempts, TKey key)
+    private static void RemoveAttempt<TKey>(Dictionary<TKey, Attempts> attempts, TKey key)
         where TKey : notnull
     {
         if (attempts.GetValueOrDefault(key) is { } known)
             attempts[key] = known with { Count = known.Count - 1 };
     }
 
-    private static IPAddress SourceOf(IPAddress? client)
+    private static IPAddress GetSourceKey(IPAddress? client)
     {
         if (client is null || client.IsIPv4MappedToIPv6)
             return client?.MapToIPv4() ?? IPAddress.None;

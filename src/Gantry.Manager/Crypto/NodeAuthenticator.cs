@@ -17,7 +17,7 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
     // long as it lives.
     private readonly ConditionalWeakTable<X509Certificate2, VerifiedCertificate> _checked = [];
 
-    public NodeAuthenticationResult Of(X509Certificate2 certificate)
+    public NodeAuthenticationResult Authenticate(X509Certificate2 certificate)
     {
         var known = _checked.GetValue(certificate, Check);
         if (known is not { Node: { } id, Issuer: { } issuer })
@@ -42,16 +42,16 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
     }
 
     /// <summary>The identifier of a key: SHA-256 of the public key, hexadecimal.</summary>
-    public static string KeyHashOf(PublicKey key) => StableHash.Sha256Hex(key.ExportSubjectPublicKeyInfo());
+    public static string ComputeKeyHash(PublicKey key) => StableHash.ComputeSha256Hex(key.ExportSubjectPublicKeyInfo());
 
     private VerifiedCertificate Check(X509Certificate2 certificate)
     {
-        var issuer = authority.Keys.IssuerOfNode(certificate);
+        var issuer = authority.Keys.FindNodeIssuer(certificate);
         var name = certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
         return new VerifiedCertificate(
             issuer is not null && RandomId.TryParse(name, out var id) ? new NodeId(id) : null,
             issuer,
-            KeyHashOf(certificate.PublicKey),
+            ComputeKeyHash(certificate.PublicKey),
             new DateTimeOffset(certificate.NotBefore.ToUniversalTime(), TimeSpan.Zero),
             new DateTimeOffset(certificate.NotAfter.ToUniversalTime(), TimeSpan.Zero));
     }

@@ -9,7 +9,7 @@ namespace Gantry.Manager.Crypto;
 internal sealed class NodeCertificateIssuer(ClusterCertificateAuthority authority, Func<TimeSpan> life, TimeProvider time)
 {
     /// <returns>Null when it is not a signing request, or was not signed with its own key.</returns>
-    public static string? KeyHashOf(string pem) => TryRead(pem) is { } key ? NodeAuthenticator.KeyHashOf(key) : null;
+    public static string? ComputeKeyHash(string pem) => TryRead(pem) is { } key ? NodeAuthenticator.ComputeKeyHash(key) : null;
 
     /// <returns>The certificate, PEM.</returns>
     public string Issue(string pem, NodeId node)

@@ -20,7 +20,7 @@ internal static class PasswordHasher
     /// </summary>
     private static readonly string OfNobody = Write(new byte[SaltBytes], new byte[HashBytes]);
 
-    public static string Of(string password)
+    public static string Hash(string password)
     {
         var salt = RandomNumberGenerator.GetBytes(SaltBytes);
         return Write(salt, Rfc2898DeriveBytes.Pbkdf2(password, salt, Rounds, HashAlgorithmName.SHA256, HashBytes));

@@ -22,7 +22,7 @@ internal sealed class ServerCertificateProvider(
     {
         OnConnection = _ => new ValueTask<SslServerAuthenticationOptions>(new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = Current(),
+            ServerCertificateContext = GetCurrent(),
             ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
 
             // Set explicitly, or the machine's OpenSSL settings would decide.
@@ -39,7 +39,7 @@ internal sealed class ServerCertificateProvider(
     };
 
     /// <summary>The current certificate; never one that is about to expire. Thread-safe.</summary>
-    public SslStreamCertificateContext Current()
+    public SslStreamCertificateContext GetCurrent()
     {
         var now = time.GetUtcNow();
         lock (_lock)

@@ -17,7 +17,7 @@ internal sealed class AppliedRevisionTracker
         }
     }
 
-    public void Sent(long version, long revision)
+    public void RecordSent(long version, long revision)
     {
         lock (_lock)
             _sent.Enqueue((version, revision));
@@ -35,7 +35,7 @@ internal sealed class AppliedRevisionTracker
         }
     }
 
-    public bool Reaches(long revision)
+    public bool HasApplied(long revision)
     {
         lock (_lock)
             return _revision >= revision;

@@ -28,8 +28,8 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
     public Task? NamesDue { get; private set; }
 
     /// <summary>Whether there is certainly nothing to send now.</summary>
-    public bool HoldsIn(ClusterWideAssignments shared) =>
-        _told is { } told && shared.State.Find(node) is not null && told.HoldsIn(shared, node) && (NamesDue is { IsCompleted: false } || told.HasNamesOf(shared))
+    public bool IsUpToDate(ClusterWideAssignments shared) =>
+        _told is { } told && shared.State.Find(node) is not null && told.IsUpToDate(shared, node) && (NamesDue is { IsCompleted: false } || told.HasSameDnsNames(shared))
         && !(IsAnnouncing && told.Tasks.Values.Any(t => t.IsAnnounced && IsEverywhere(t.Id)));
 
     /// <summary>Whether the node is waiting for other nodes to stop routing to one of its tasks.</summary>
@@ -41,36 +41,36 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
 
     /// <summary>Whether the node has applied the state of a revision, given by its number.</summary>
     public bool HasApplied(ClusterWideAssignments shared, long revision) =>
-        _applied.Reaches(revision)
-        || (_told is { } told && NamesDue is null && told.HoldsIn(shared, node) && told.HasNamesOf(shared) && _applied.IsUpToDate);
+        _applied.HasApplied(revision)
+        || (_told is { } told && NamesDue is null && told.IsUpToDate(shared, node) && told.HasSameDnsNames(shared) && _applied.IsUpToDate);
 
     /// <returns>Everything the first time, later only the changes. Null: nothing changed for this node.</returns>
     /// <exception cref="WorkerConnectionException">The node was removed.</exception>
-    public Assignments? Next(ClusterWideAssignments shared, CancellationToken ct)
+    public Assignments? BuildNext(ClusterWideAssignments shared, CancellationToken ct)
     {
         if (shared.State.Find(node) is null)
             throw new WorkerConnectionException($"Node {node} was removed from the cluster.") { IsRefused = true };
-        if (HoldsIn(shared))
+        if (IsUpToDate(shared))
             return null;
 
         var (told, term) = (_told, shared.State.Revision.Epoch);
-        var now = NodeAssignments.For(shared, node);
-        if (!IsTurn(now.NewNamesSince(told), ct))
-            now = now.WithNamesOf(told);
-        now = Announced(now, shared.State.Revision.Number);
-        var next = told is null ? now.Full(term, _version + 1) : now.Since(told, term, _version + 1);
+        var now = NodeAssignments.Build(shared, node);
+        if (!TryAcquireSendSlot(now.CountChangedAddresses(told), ct))
+            now = now.WithDnsNames(told);
+        now = MarkAnnouncedTasks(now, shared.State.Revision.Number);
+        var next = told is null ? now.ToFullUpdate(term, _version + 1) : now.ToIncrementalUpdate(told, term, _version + 1);
         if (Version < WorkerProtocolVersion.PartialParts && next is not null)
-            next = ForEarlierRelease(next, now, hasMesh: shared.State.Find(node)?.Mesh is not null);
+            next = AdaptForOlderWorker(next, now, hasMesh: shared.State.Find(node)?.Mesh is not null);
 
         // The order matters: other sessions may check at any time whether this node has applied its assignments.
         if (next is not null)
-            _applied.Sent(++_version, shared.State.Revision.Number);
+            _applied.RecordSent(++_version, shared.State.Revision.Number);
         _told = now;
         return next;
     }
 
     // A worker from before the mesh cannot tell which backends are on other nodes, and would send clients there in vain.
-    private static Assignments ForEarlierRelease(Assignments next, NodeAssignments now, bool hasMesh) => next with
+    private static Assignments AdaptForOlderWorker(Assignments next, NodeAssignments now, bool hasMesh) => next with
     {
         Networks = next.Networks?.Select(n => n with { Parts = now.Networks.Single(o => o.Spec.Name == n.Spec.Name).Parts, GoneParts = null }).ToList(),
         Routes = hasMesh ? next.Routes : next.Routes?.Select(r => r with { Backends = [.. r.Backends.Where(b => !b.IsRemote)] }).ToList(),
@@ -79,7 +79,7 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
     private bool IsEverywhere(TaskId task) => isEverywhere is null || isEverywhere(_stopping.GetValueOrDefault(task));
 
     // A container gets its stop signal only after all nodes have stopped routing to it.
-    private NodeAssignments Announced(NodeAssignments now, long revision)
+    private NodeAssignments MarkAnnouncedTasks(NodeAssignments now, long revision)
     {
         var leaving = now.Tasks.Values.Where(t => t.DrainFor is not null).ToList();
         foreach (var gone in _stopping.Keys.Except(leaving.Select(t => t.Id)).ToList())
@@ -97,11 +97,11 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
     }
 
     // When its turn comes, an update may be larger than what was reserved: later updates wait for the difference.
-    private bool IsTurn(int replicas, CancellationToken ct)
+    private bool TryAcquireSendSlot(int replicas, CancellationToken ct)
     {
         if (NamesDue is { IsCompleted: false })
             return false;
-        var wait = pace.TakeTurn(replicas - _reserved);
+        var wait = pace.ReserveDelay(replicas - _reserved);
         if (NamesDue is null && wait > TimeSpan.Zero)
         {
             (NamesDue, _reserved) = (Task.Delay(wait, time, ct), replicas);
@@ -119,6 +119,6 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
 /// </summary>
 internal sealed record AssignmentInputs(object Services, object Revisions, object Networks, object Volumes)
 {
-    public static AssignmentInputs Of(Snapshot state) =>
+    public static AssignmentInputs FromSnapshot(Snapshot state) =>
         new(state.Tables.Services, state.Tables.ServiceRevisions, state.Tables.Networks, state.Tables.Volumes);
 }

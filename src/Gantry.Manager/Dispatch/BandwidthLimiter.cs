@@ -17,7 +17,7 @@ internal sealed class BandwidthLimiter(Func<int> mbits, TimeProvider time)
     private TimeSpan _busyUntil;
 
     /// <returns>A stream for reading; disposing it leaves <paramref name="source"/> open.</returns>
-    public Stream Limit(Stream source) => new LimitedStream(this, source);
+    public Stream Throttle(Stream source) => new LimitedStream(this, source);
 
     private async ValueTask<int> ReadAsync(Stream source, Memory<byte> buffer, CancellationToken ct)
     {

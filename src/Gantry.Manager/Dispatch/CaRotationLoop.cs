@@ -23,24 +23,24 @@ internal sealed partial class CaRotationLoop(StateStore store, ClusterCertificat
         {
             var state = store.Current;
             if (state.Settings.CaRotation is { } rotation)
-                await StepAsync(state, rotation, leadership);
-            await store.ChangedAsync(state.Revision, leadership);
+                await AdvanceAsync(state, rotation, leadership);
+            await store.WaitForChangeAsync(state.Revision, leadership);
         }
     }
 
-    private async Task StepAsync(Snapshot state, CaRotation rotation, CancellationToken ct)
+    private async Task AdvanceAsync(Snapshot state, CaRotation rotation, CancellationToken ct)
     {
         if (rotation.To is null)
         {
             var to = authority.Replace(rotation.From, _time.GetUtcNow());
-            Failpoint.Pass("ca.after-keys");
+            Failpoint.Hit("ca.after-keys");
             await store.UpdateAsync(tx => Put(tx, rotation, known => known with { To = to }), ct);
             LogBegan(to);
         }
         else if (rotation.IsFinishing || state.Nodes.All(rotation.IsFollowedBy))
         {
             authority.ForgetBefore();
-            Failpoint.Pass("ca.after-forget");
+            Failpoint.Hit("ca.after-forget");
             await store.UpdateAsync(tx => End(tx, rotation), ct);
             LogEnded(rotation.To);
         }
@@ -50,7 +50,7 @@ internal sealed partial class CaRotationLoop(StateStore store, ClusterCertificat
     {
         if (tx.State.Settings.CaRotation?.From != rotation.From)
             return;
-        var missing = string.Join(", ", rotation.Missing(tx.State.Nodes).Select(n => n.Name));
+        var missing = string.Join(", ", rotation.GetPendingNodes(tx.State.Nodes).Select(n => n.Name));
         var who = missing.Length > 0 ? $"{missing} still used the old CA and must join again with a new token (gantry node token create)" : "every node uses the new one";
         Put(tx, rotation, _ => null);
         tx.AddEvent(new ClusterEvent(_time.GetUtcNow(), EventType.CaRotated, $"The rotation of the cluster's CA is complete: {who}. Join tokens that were created before the rotation no longer work.") { Actor = rotation.Actor });

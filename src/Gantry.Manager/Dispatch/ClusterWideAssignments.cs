@@ -17,15 +17,15 @@ internal sealed class ClusterWideAssignments
     private ClusterWideAssignments(Snapshot state, ClusterWideAssignments? before)
     {
         State = state;
-        Inputs = AssignmentInputs.Of(state);
+        Inputs = AssignmentInputs.FromSnapshot(state);
         var same = before?.Inputs == Inputs ? before : null;
-        _endpoints = ServiceRoutingTables.Of(state, before?._endpoints);
-        ImagesToKeep = same?.ImagesToKeep ?? KeptImages(state).Unless(before?.ImagesToKeep);
-        FixedAddresses = same?.FixedAddresses ?? FixedAddressesOf(state);
+        _endpoints = ServiceRoutingTables.Build(state, before?._endpoints);
+        ImagesToKeep = same?.ImagesToKeep ?? GetRetainedImages(state).ReuseIfEqual(before?.ImagesToKeep);
+        FixedAddresses = same?.FixedAddresses ?? GetFixedAddresses(state);
         _volumes = same?._volumes ?? state.Volumes.SelectMany(v => v.Nodes.Select(n => (Node: n, Volume: v))).ToLookup(of => of.Node, of => of.Volume);
     }
 
-    public static ClusterWideAssignments Of(Snapshot state, ClusterWideAssignments? before = null) => new(state, before);
+    public static ClusterWideAssignments Build(Snapshot state, ClusterWideAssignments? before = null) => new(state, before);
 
     public Snapshot State { get; }
 
@@ -49,18 +49,18 @@ internal sealed class ClusterWideAssignments
     /// <summary>The addresses that files fix for certain tasks, by network.</summary>
     public IReadOnlyDictionary<string, string[]> FixedAddresses { get; }
 
-    public IEnumerable<Volume> VolumesOn(NodeId node) => _volumes[node];
+    public IEnumerable<Volume> GetNodeVolumes(NodeId node) => _volumes[node];
 
-    private static Dictionary<string, string[]> FixedAddressesOf(Snapshot state) =>
+    private static Dictionary<string, string[]> GetFixedAddresses(Snapshot state) =>
         (from service in state.Services
          where !service.IsRemoved
-         from address in service.Spec.Container.FixedAddresses()
+         from address in service.Spec.Container.GetFixedAddresses()
          group address.Address by address.Network)
         .ToDictionary(network => network.Key, network => network.Distinct().Order(StringComparer.Ordinal).ToArray());
 
-    private static List<string> KeptImages(Snapshot state) =>
+    private static List<string> GetRetainedImages(Snapshot state) =>
     [
-        .. state.Services.SelectMany(s => state.RevisionsOf(s.Id))
+        .. state.Services.SelectMany(s => state.GetRevisions(s.Id))
             .SelectMany(r => (string?[])[.. r.Container.GetImages(), r.ImageIdentity])
             .OfType<string>()
             .Distinct()

@@ -19,7 +19,7 @@ internal sealed class DnsUpdateThrottle(TimeProvider time)
 
     /// <param name="replicas">How many addresses are to be sent; zero or less takes no time.</param>
     /// <returns>How long to wait before sending; zero: send now.</returns>
-    public TimeSpan TakeTurn(int replicas)
+    public TimeSpan ReserveDelay(int replicas)
     {
         lock (_lock)
         {

@@ -13,10 +13,10 @@ internal sealed class EngineWarningDeduplicator(Snapshot before)
 {
     private readonly HashSet<(ServiceId Service, int Revision, NodeId Node, string Words)> _told = [];
 
-    public IEnumerable<string> Of(ServiceTask task) => task.NodeId is { } node
+    public IEnumerable<string> GetNewWarnings(ServiceTask task) => task.NodeId is { } node
         ? task.Observed.EngineWarnings.Where(words => _told.Add((task.ServiceId, task.Revision, node, words)) && !IsKnown(task, node, words))
         : [];
 
-    private bool IsKnown(ServiceTask task, NodeId node, string words) => before.TasksOn(node).Any(other =>
+    private bool IsKnown(ServiceTask task, NodeId node, string words) => before.GetTasksOnNode(node).Any(other =>
         other.ServiceId == task.ServiceId && other.Revision == task.Revision && other.Observed.EngineWarnings.Contains(words));
 }

@@ -13,17 +13,17 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker pulse)
     public NodeLivenessDecision Evaluate(Snapshot state)
     {
         var liveness = state.Settings.Liveness;
-        var plan = Plan(node => pulse.SilenceOf(node, liveness));
+        var plan = Plan(node => pulse.GetHeartbeatAge(node, liveness));
         if (IsOver(plan))
-            plan = Plan(AfterRestart);
+            plan = Plan(GetHeartbeatAgeAfterRestart);
         return plan with { Turns = [.. plan.Turns.Select(t => t with { IsWorkerStopped = pulse.IsStopped(t.Node) })] };
 
-        NodeLivenessDecision Plan(Func<NodeId, TimeSpan?> silence) => NodeLivenessDecision.For(state.Nodes, silence, pulse.SinceStart, liveness);
+        NodeLivenessDecision Plan(Func<NodeId, TimeSpan?> silence) => NodeLivenessDecision.Decide(state.Nodes, silence, pulse.SinceStart, liveness);
 
         // The manager's network is back, but not all nodes respond at the same instant: the timeout of the others restarts.
-        TimeSpan? AfterRestart(NodeId node)
+        TimeSpan? GetHeartbeatAgeAfterRestart(NodeId node)
         {
-            var silence = pulse.SilenceOf(node, liveness);
+            var silence = pulse.GetHeartbeatAge(node, liveness);
             return silence < liveness.SuspectAfter || state.Find(node)?.State == NodeState.Down ? silence : TimeSpan.Zero;
         }
     }

@@ -29,10 +29,10 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
         try
         {
             var request = await receiver.ReadMessageAsync<ImageTransferRequest>(CancellationToken.None);
-            if (!NodeAssignments.Runs(store.Current, node, request.Image))
+            if (!NodeAssignments.NeedsImage(store.Current, node, request.Image))
             {
                 // A compromised node must not get the images of all others.
-                await receiver.WriteMessageAsync(ImageOffer.None($"no task of this node uses {request.Image}"), CancellationToken.None);
+                await receiver.WriteMessageAsync(ImageOffer.FromProblem($"no task of this node uses {request.Image}"), CancellationToken.None);
                 return;
             }
 
@@ -48,7 +48,7 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
     private async Task ServeAsync(NodeId node, ImageTransferRequest request, Stream receiver, Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open)
     {
         var failed = request.Failed.Append(node).ToHashSet();
-        while (await TakeSourceAsync(request, failed) is { } source)
+        while (await AcquireSourceAsync(request, failed) is { } source)
         {
             try
             {
@@ -59,7 +59,7 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
                 {
                     LogSending(request.Image, source, node);
                     await receiver.WriteMessageAsync(offer with { From = source }, CancellationToken.None);
-                    await DuplexStream.JoinAsync(new DuplexStream(_bandwidth.Limit(sender), sender), receiver, CancellationToken.None);
+                    await DuplexStream.JoinAsync(new DuplexStream(_bandwidth.Throttle(sender), sender), receiver, CancellationToken.None);
                     return;
                 }
             }
@@ -75,12 +75,12 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
             failed.Add(source);
         }
 
-        await receiver.WriteMessageAsync(ImageOffer.None("no other node has the image"), CancellationToken.None);
+        await receiver.WriteMessageAsync(ImageOffer.FromProblem("no other node has the image"), CancellationToken.None);
     }
 
     /// <summary>Waits until a node that has the image may send it.</summary>
     /// <returns>Null if there is no such node.</returns>
-    private async Task<NodeId?> TakeSourceAsync(ImageTransferRequest request, HashSet<NodeId> failed)
+    private async Task<NodeId?> AcquireSourceAsync(ImageTransferRequest request, HashSet<NodeId> failed)
     {
         while (true)
         {
@@ -88,7 +88,7 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
             Task released;
             lock (_lock)
             {
-                var sources = ImageSourceNodeFinder.Of(state, request.Image, request.IsOnlyIfLocal).Where(n => !failed.Contains(n)).ToList();
+                var sources = ImageSourceNodeFinder.Find(state, request.Image, request.IsOnlyIfLocal).Where(n => !failed.Contains(n)).ToList();
                 if (sources.Count == 0)
                     return null;
                 var least = sources.MinBy(n => _sending.GetValueOrDefault(n));
@@ -102,7 +102,7 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
             }
 
             // A node that received the image meanwhile can send it as well.
-            await Task.WhenAny(released, store.ChangedAsync(state.Revision, CancellationToken.None));
+            await Task.WhenAny(released, store.WaitForChangeAsync(state.Revision, CancellationToken.None));
         }
     }
 

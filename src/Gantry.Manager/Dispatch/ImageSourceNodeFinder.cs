@@ -8,7 +8,7 @@ namespace Gantry.Manager.Dispatch;
 internal static class ImageSourceNodeFinder
 {
     /// <param name="isOnlyIfLocal">None if any copy comes from a registry.</param>
-    public static IReadOnlyList<NodeId> Of(Snapshot state, string image, bool isOnlyIfLocal)
+    public static IReadOnlyList<NodeId> Find(Snapshot state, string image, bool isOnlyIfLocal)
     {
         var found = state.Images
             .Where(i => state.Find(i.NodeId) is { State: NodeState.Ready })

@@ -31,26 +31,26 @@ internal sealed record NodeAssignments(
 
     private object? PortsMark { get; init; }
 
-    public static NodeAssignments For(ClusterWideAssignments shared, NodeId node)
+    public static NodeAssignments Build(ClusterWideAssignments shared, NodeId node)
     {
         var state = shared.State;
-        var tasks = state.TasksOn(node).Where(t => t.State >= TaskState.Assigned && !t.Observed.IsContainerGone).ToList();
+        var tasks = state.GetTasksOnNode(node).Where(t => t.State >= TaskState.Assigned && !t.Observed.IsContainerGone).ToList();
         var assigned = tasks.Select(task => CreateTask(state, task)).OfType<AssignedTask>().ToDictionary(task => task.Id);
         var networks = tasks.Where(t => !t.HasEnded).SelectMany(t => state.FindRevision(t.ServiceId, t.Revision)?.Container.Networks ?? [])
             .Select(n => n.Network).Distinct().Order(StringComparer.Ordinal);
         return new NodeAssignments(
             assigned,
-            [.. networks.Select(n => state.FindNetwork(n)).OfType<Network>().Select(n => Assigned(shared, n, node))],
-            shared.Ports.For(node),
+            [.. networks.Select(n => state.FindNetwork(n)).OfType<Network>().Select(n => ToAssignment(shared, n, node))],
+            shared.Ports.GetForNode(node),
             shared.Mesh.Mesh,
-            [.. shared.VolumesOn(node).Where(v => !v.IsRemoved).Select(v => v.GetSpecFor(node))],
-            [.. shared.VolumesOn(node).Where(v => v.IsRemoved).Select(v => v.Name)],
+            [.. shared.GetNodeVolumes(node).Where(v => !v.IsRemoved).Select(v => v.GetNodeSpec(node))],
+            [.. shared.GetNodeVolumes(node).Where(v => v.IsRemoved).Select(v => v.Name)],
             shared.ImagesToKeep)
         {
-            Ingress = shared.Ingress.For(node),
+            Ingress = shared.Ingress.GetForNode(node),
             Inputs = shared.Inputs,
             IngressMark = shared.Ingress.Mark,
-            TasksMark = state.MarkOn(node),
+            TasksMark = state.GetNodeChangeToken(node),
             PortsMark = shared.Ports.Mark,
         };
     }
@@ -61,11 +61,11 @@ internal sealed record NodeAssignments(
         if (state.FindRevision(task.ServiceId, task.Revision) is not { } revision)
             return null;
         var (service, stack) = (state.Find(task.ServiceId), state.FindStack(task.Stack));
-        var assigned = ApplyPreStartDecision(Assigned(task, revision, service), task);
+        var assigned = ApplyPreStartDecision(ToAssignment(task, revision, service), task);
         return assigned with
         {
             Container = ExpandVolumeNames(assigned.Container, task),
-            HostContainer = HostContainerOf(state, task),
+            HostContainer = FindHostContainer(state, task),
             GrantedAccess = stack?.GrantedAccess,
             PlainVolumes = stack?.PlainVolumes,
             PlainNetworks = stack?.PlainNetworks,
@@ -76,40 +76,40 @@ internal sealed record NodeAssignments(
     }
 
     /// <summary>Whether the node has or is about to get a task that has not ended and whose image, as named in its file, is from this registry.</summary>
-    public static bool PullsFrom(Snapshot state, NodeId node, string registryHost) => FindPresentAndArriving(state, node).Any(task =>
+    public static bool NeedsRegistry(Snapshot state, NodeId node, string registryHost) => FindPresentAndArriving(state, node).Any(task =>
         task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
-        && revision.Container.GetImages().Any(image => ImageReferenceParser.HostOf(image) == registryHost));
+        && revision.Container.GetImages().Any(image => ImageReferenceParser.GetRegistryHost(image) == registryHost));
 
     /// <summary>Whether the node has a task that has not ended and that gets this version of a secret or config.</summary>
-    public static bool Uses(Snapshot state, NodeId node, SecretKind kind, string name, int version) => state.TasksOn(node).Any(task =>
+    public static bool Uses(Snapshot state, NodeId node, SecretKind kind, string name, int version) => state.GetTasksOnNode(node).Any(task =>
         task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
-        && revision.Container.GrantsOf(kind).Any(g => g.Source == name && g.Version == version));
+        && revision.Container.GetGrants(kind).Any(g => g.Source == name && g.Version == version));
 
     /// <summary>Whether the node has or is about to get a task that has not ended and that runs this image, given as assigned or as named in the file.</summary>
-    public static bool Runs(Snapshot state, NodeId node, string image) => FindPresentAndArriving(state, node).Any(task =>
+    public static bool NeedsImage(Snapshot state, NodeId node, string image) => FindPresentAndArriving(state, node).Any(task =>
         task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
-        && (ImageOf(revision, state.Find(task.ServiceId)) == image || revision.Container.GetImages().Contains(image)));
+        && (ResolveImage(revision, state.Find(task.ServiceId)) == image || revision.Container.GetImages().Contains(image)));
 
     /// <summary>
     /// Quickly checks whether everything except DNS names is certainly unchanged. Called for a thousand nodes whenever
     /// one task changes.
     /// </summary>
-    public bool HoldsIn(ClusterWideAssignments shared, NodeId node) =>
+    public bool IsUpToDate(ClusterWideAssignments shared, NodeId node) =>
         Inputs == shared.Inputs
-        && ReferenceEquals(TasksMark, shared.State.MarkOn(node))
+        && ReferenceEquals(TasksMark, shared.State.GetNodeChangeToken(node))
         && ReferenceEquals(IngressMark, shared.Ingress.Mark)
         && ReferenceEquals(PortsMark, shared.Ports.Mark)
         && ReferenceEquals(Mesh, shared.Mesh.Mesh);
 
-    public bool HasNamesOf(ClusterWideAssignments shared) => Networks.All(n => ReferenceEquals(n.Services, shared.Names.On(n.Spec.Name)));
+    public bool HasSameDnsNames(ClusterWideAssignments shared) => Networks.All(n => ReferenceEquals(n.Services, shared.Names.GetEndpoints(n.Spec.Name)));
 
     /// <summary>
     /// Returns the same assignments with the DNS names last sent to the node. Initially that is none: a reconnecting
     /// worker remembers its names, and when all workers reconnect at once they must not all be sent everything.
     /// </summary>
-    public NodeAssignments WithNamesOf(NodeAssignments? told)
+    public NodeAssignments WithDnsNames(NodeAssignments? told)
     {
-        var known = KnownNames(told);
+        var known = GetKnownDnsNames(told);
         return this with { Networks = [.. Networks.Select(n => told is null || known.ContainsKey(n.Spec.Name) ? n with { Services = known.GetValueOrDefault(n.Spec.Name) } : n)] };
     }
 
@@ -117,18 +117,18 @@ internal sealed record NodeAssignments(
     /// How many addresses must be sent for changed networks that the node already knows; at least one for each such
     /// network.
     /// </summary>
-    public int NewNamesSince(NodeAssignments? told)
+    public int CountChangedAddresses(NodeAssignments? told)
     {
-        var known = KnownNames(told);
+        var known = GetKnownDnsNames(told);
         return Networks.Where(n => told is null || (known.TryGetValue(n.Spec.Name, out var services) && !ReferenceEquals(services, n.Services)))
             .Sum(n => Math.Max(1, (n.Services ?? []).Except(known.GetValueOrDefault(n.Spec.Name) ?? []).Sum(s => s.Replicas.Count)));
     }
 
-    private static Dictionary<string, IReadOnlyList<ServiceNetworkEndpoints>?> KnownNames(NodeAssignments? told) =>
+    private static Dictionary<string, IReadOnlyList<ServiceNetworkEndpoints>?> GetKnownDnsNames(NodeAssignments? told) =>
         (told?.Networks ?? []).ToDictionary(n => n.Spec.Name, n => n.Services, StringComparer.Ordinal);
 
     /// <summary>Everything, for the first message of a session.</summary>
-    public Assignments Full(long term, long version) => new(term, version, IsFull: true, [.. Tasks.Values], [])
+    public Assignments ToFullUpdate(long term, long version) => new(term, version, IsFull: true, [.. Tasks.Values], [])
     {
         Networks = Networks,
         Routes = Routes,
@@ -140,19 +140,19 @@ internal sealed record NodeAssignments(
     };
 
     /// <returns>Null when nothing has changed for the node.</returns>
-    public Assignments? Since(NodeAssignments told, long term, long version)
+    public Assignments? ToIncrementalUpdate(NodeAssignments told, long term, long version)
     {
         var changed = Tasks.Values.Where(t => !told.Tasks.TryGetValue(t.Id, out var before) || IsNews(t, before)).ToList();
         var gone = told.Tasks.Keys.Where(id => !Tasks.ContainsKey(id)).Order().ToList();
         var next = new Assignments(term, version, IsFull: false, changed, gone)
         {
-            Networks = NetworksSince(told),
-            Routes = Changed(Routes, told.Routes),
+            Networks = DiffNetworks(told),
+            Routes = GetIfChanged(Routes, told.Routes),
             Mesh = ReferenceEquals(Mesh, told.Mesh) ? null : Mesh,
-            Volumes = Changed(Volumes, told.Volumes),
-            VolumesToRemove = Changed(VolumesToRemove, told.VolumesToRemove),
-            ImagesToKeep = Changed(ImagesToKeep, told.ImagesToKeep),
-            Ingress = Changed([Ingress], [told.Ingress]) is null ? null : Ingress,
+            Volumes = GetIfChanged(Volumes, told.Volumes),
+            VolumesToRemove = GetIfChanged(VolumesToRemove, told.VolumesToRemove),
+            ImagesToKeep = GetIfChanged(ImagesToKeep, told.ImagesToKeep),
+            Ingress = GetIfChanged([Ingress], [told.Ingress]) is null ? null : Ingress,
         };
         var isNothing = changed.Count == 0 && gone.Count == 0
             && next is { Networks: null, Routes: null, Mesh: null, Volumes: null, VolumesToRemove: null, ImagesToKeep: null, Ingress: null };
@@ -172,11 +172,11 @@ internal sealed record NodeAssignments(
         task.NodeId is { } node && state.GetUses(task).Any(use => VolumeHomeDecision.MustStop(state, use, task, node));
 
     // The target of a volume move gets the images before the tasks stop.
-    private static IEnumerable<ServiceTask> FindPresentAndArriving(Snapshot state, NodeId node) => state.TasksOn(node).Concat(
+    private static IEnumerable<ServiceTask> FindPresentAndArriving(Snapshot state, NodeId node) => state.GetTasksOnNode(node).Concat(
         state.Volumes.SelectMany(volume => volume.Move is { IsActive: true } move && move.To == node ? state.FindHolders(move.From, [volume]) : []));
 
     private static ContainerSpec ExpandVolumeNames(ContainerSpec container, ServiceTask task) =>
-        container.Mounts.Count == 0 || !container.VolumeNames().Any(VolumeNameTemplate.IsTemplate) ? container : container with
+        container.Mounts.Count == 0 || !container.GetVolumeNames().Any(VolumeNameTemplate.IsTemplate) ? container : container with
         {
             Mounts = [.. container.Mounts.Select(m => m is { Type: MountType.Volume, Source: { } name } ? m with { Source = VolumeNameTemplate.Expand(name, task.Slot, task.NodeId) } : m)],
         };
@@ -185,53 +185,53 @@ internal sealed record NodeAssignments(
         told.Desired != task.Desired || told.Image != task.Image || told.StopAfter != task.StopAfter || told.DrainFor != task.DrainFor || told.IsAnnounced != task.IsAnnounced;
 
     /// <returns>Null when both are equal.</returns>
-    private static IReadOnlyList<T>? Changed<T>(IReadOnlyList<T> now, IReadOnlyList<T> told) =>
+    private static IReadOnlyList<T>? GetIfChanged<T>(IReadOnlyList<T> now, IReadOnlyList<T> told) =>
         JsonWithoutDefaults.AreEqual(now, told) ? null : now;
 
     /// <returns>Null when no network has changed; within a network, what the node already knows is left out.</returns>
-    private List<AssignedNetwork>? NetworksSince(NodeAssignments told)
+    private List<AssignedNetwork>? DiffNetworks(NodeAssignments told)
     {
         if (Networks.SequenceEqual(told.Networks))
             return null;
         var known = told.Networks.ToDictionary(n => n.Spec.Name, StringComparer.Ordinal);
-        return [.. Networks.Select(n => known.TryGetValue(n.Spec.Name, out var before) ? n.Since(before) : n)];
+        return [.. Networks.Select(n => known.TryGetValue(n.Spec.Name, out var before) ? n.DiffFrom(before) : n)];
     }
 
-    private static AssignedNetwork Assigned(ClusterWideAssignments shared, Network network, NodeId node)
+    private static AssignedNetwork ToAssignment(ClusterWideAssignments shared, Network network, NodeId node)
     {
         var subnet = network.Spec.External ? null : network.Subnets.GetValueOrDefault(node);
-        return new AssignedNetwork(network.Spec, network.Stack, subnet, shared.Names.On(network.Name))
+        return new AssignedNetwork(network.Spec, network.Stack, subnet, shared.Names.GetEndpoints(network.Name))
         {
             Gateway = network.Spec.External ? null : network.Spec.Addresses?.Gateway,
             Problem = network.Problems.GetValueOrDefault(node),
-            Parts = shared.Mesh.PartsOf(network.Name),
+            Parts = shared.Mesh.GetSubnets(network.Name),
             Blocks = network.Blocks.GetValueOrDefault(node) ?? [],
-            Ipv6Subnet = network.Spec.SpansNodes ? network.Spec.Ipv6SubnetIn($"{shared.State.Settings.ClusterId}") : null,
+            Ipv6Subnet = network.Spec.SpansNodes ? network.Spec.GetIpv6Subnet($"{shared.State.Settings.ClusterId}") : null,
             Ipv6Blocks = network.Ipv6Blocks.GetValueOrDefault(node) ?? [],
             FixedAddresses = shared.FixedAddresses.GetValueOrDefault(network.Name) ?? [],
         };
     }
 
-    private static string ImageOf(ServiceRevision revision, Service? service) =>
+    private static string ResolveImage(ServiceRevision revision, Service? service) =>
         service is { FileSpec.ImageByName: true } ? revision.Container.Image : revision.ImageIdentity ?? revision.Container.Image;
 
     // A longer time to stop is usually set because the running tasks need it, and a shorter one because they hang: it would
     // come too late if only their successors had it.
-    private static ContainerSpec ContainerOf(ServiceTask task, ServiceRevision revision, Service? service) =>
+    private static ContainerSpec BuildContainerSpec(ServiceTask task, ServiceRevision revision, Service? service) =>
         task.Desired >= DesiredTaskState.Shutdown && service is not null
             ? revision.Container with { StopGracePeriod = service.Spec.Container.StopGracePeriod }
             : revision.Container;
 
     // Do not drain if the stack is being removed or stopped, or if the task is unhealthy and serves no traffic.
-    private static TimeSpan? DrainOf(ServiceTask task, Service? service) =>
+    private static TimeSpan? GetDrainTimeout(ServiceTask task, Service? service) =>
         task is { Desired: DesiredTaskState.Shutdown, HasEnded: false, Observed.Health: not TaskHealth.Unhealthy } && service is { IsRemoved: false, IsStopped: false }
             ? service.Release.EffectiveDrain
             : null;
 
-    private static string? HostContainerOf(Snapshot state, ServiceTask task) =>
-        task.HostTask is { } id && state.Find(id) is { } host ? AssignedTask.NameOf(host.Stack, host.Service, host.Slot, host.Id) : null;
+    private static string? FindHostContainer(Snapshot state, ServiceTask task) =>
+        task.HostTask is { } id && state.Find(id) is { } host ? AssignedTask.FormatContainerName(host.Stack, host.Service, host.Slot, host.Id) : null;
 
-    private static AssignedTask Assigned(ServiceTask task, ServiceRevision revision, Service? service) => new(
+    private static AssignedTask ToAssignment(ServiceTask task, ServiceRevision revision, Service? service) => new(
         task.Id,
         task.Stack,
         task.Service,
@@ -239,13 +239,13 @@ internal sealed record NodeAssignments(
         task.Slot,
         task.Revision,
         revision.Hash,
-        ImageOf(revision, service),
-        ContainerOf(task, revision, service),
+        ResolveImage(revision, service),
+        BuildContainerSpec(task, revision, service),
         task.Desired,
         task.State)
     {
         StopAfter = service?.Spec.NodeLoss?.StopAfter,
-        DrainFor = DrainOf(task, service),
+        DrainFor = GetDrainTimeout(task, service),
         AwaitsClient = service?.AwaitsClient == true,
         ImageContent = revision.ImageContent,
     };

@@ -21,7 +21,7 @@ internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbea
     {
         while (!leadership.IsCancellationRequested)
         {
-            if (_silence.IsNews(_silence.Evaluate(store.Current)) || NodeStateChangeWriter.Settled(store.Current, _time.GetUtcNow()).Any())
+            if (_silence.IsNews(_silence.Evaluate(store.Current)) || NodeStateChangeWriter.FindStabilizedNodes(store.Current, _time.GetUtcNow()).Any())
                 await _silence.ApplyAsync(store, _time, leadership);
 
             var wait = Wait(_silence.Evaluate(store.Current));
@@ -30,7 +30,7 @@ internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbea
             if (_time.GetElapsedTime(asleep) > wait + Overslept)
             {
                 LogOverslept(_time.GetElapsedTime(asleep).TotalSeconds);
-                pulse.StartAgain();
+                pulse.Reset();
             }
         }
     }

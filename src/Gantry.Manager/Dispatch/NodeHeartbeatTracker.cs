@@ -15,9 +15,9 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     private readonly ConcurrentDictionary<NodeId, bool> _missed = new();
     private readonly ConcurrentDictionary<NodeId, bool> _stopped = new();
     private long _startedAt = time.GetTimestamp();
-    private TaskCompletionSource _returned = NewSignal();
+    private TaskCompletionSource _returned = CreateSignal();
 
-    public void Beat(NodeId node)
+    public void RecordHeartbeat(NodeId node)
     {
         _heard[node] = time.GetTimestamp();
         if (_missed.TryRemove(node, out _))
@@ -26,10 +26,10 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
 
     /// <summary>Records a heartbeat and returns the interval for the next ones.</summary>
     /// <returns>The heartbeat interval to send to the node.</returns>
-    public TimeSpan Beat(NodeId node, HeartbeatSettings liveness)
+    public TimeSpan RecordHeartbeat(NodeId node, HeartbeatSettings liveness)
     {
         // Written in this order and read in reverse, so that a shorter interval is never combined with the previous heartbeat.
-        Beat(node);
+        RecordHeartbeat(node);
         return _every[node] = liveness.HeartbeatEvery;
     }
 
@@ -47,7 +47,7 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     public void RecordStart(NodeId node)
     {
         _stopped.TryRemove(node, out _);
-        Beat(node);
+        RecordHeartbeat(node);
     }
 
     public bool IsStopped(NodeId node) => _stopped.ContainsKey(node);
@@ -58,12 +58,12 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     /// so the result may be negative.
     /// </summary>
     /// <returns>Null when no heartbeat was received since the start.</returns>
-    public TimeSpan? SilenceOf(NodeId node, HeartbeatSettings liveness)
+    public TimeSpan? GetHeartbeatAge(NodeId node, HeartbeatSettings liveness)
     {
-        if (IsStopped(node) && SilenceOf(node) - (liveness.RestartGrace - liveness.SuspectAfter) is { } afterGrace)
+        if (IsStopped(node) && GetHeartbeatAge(node) - (liveness.RestartGrace - liveness.SuspectAfter) is { } afterGrace)
             return afterGrace > liveness.SuspectAfter ? afterGrace : liveness.SuspectAfter;
         var more = _every.GetValueOrDefault(node) - liveness.HeartbeatEvery;
-        return SilenceOf(node) - (more > TimeSpan.Zero ? more : TimeSpan.Zero);
+        return GetHeartbeatAge(node) - (more > TimeSpan.Zero ? more : TimeSpan.Zero);
     }
 
     public TimeSpan SinceStart => time.GetElapsedTime(_startedAt);
@@ -72,7 +72,7 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     /// Resets everything as if the manager had just started: a manager that was suspended cannot tell which nodes were
     /// silent.
     /// </summary>
-    public void StartAgain()
+    public void Reset()
     {
         _heard.Clear();
         _startedAt = time.GetTimestamp();
@@ -81,14 +81,14 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     /// <summary>Treats nodes that have been silent for longer than this as if their heartbeat had just arrived.</summary>
     public void CountAnew(IEnumerable<NodeId> nodes, TimeSpan longerThan)
     {
-        foreach (var node in nodes.Where(n => SilenceOf(n) is not { } silence || silence >= longerThan))
+        foreach (var node in nodes.Where(n => GetHeartbeatAge(n) is not { } silence || silence >= longerThan))
             _heard[node] = time.GetTimestamp();
     }
 
     /// <summary>Waits until the time is over, or until one of the missed nodes sends a heartbeat again.</summary>
     public async Task WaitAsync(IEnumerable<NodeId> missed, TimeSpan most, CancellationToken ct)
     {
-        var returned = NewSignal();
+        var returned = CreateSignal();
         Volatile.Write(ref _returned, returned);
         var since = time.GetTimestamp();
         foreach (var node in missed)
@@ -104,7 +104,7 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
         ct.ThrowIfCancellationRequested();
     }
 
-    private TimeSpan? SilenceOf(NodeId node) => _heard.TryGetValue(node, out var at) ? time.GetElapsedTime(at) : null;
+    private TimeSpan? GetHeartbeatAge(NodeId node) => _heard.TryGetValue(node, out var at) ? time.GetElapsedTime(at) : null;
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -15,21 +15,21 @@ internal sealed record NodeLivenessDecision(IReadOnlyList<NodeStateChange> Turns
     private const int FewestForMass = 3;
 
     /// <param name="silence">Returns how long a node was silent; null when no heartbeat was received since the manager started.</param>
-    public static NodeLivenessDecision For(IEnumerable<Node> nodes, Func<NodeId, TimeSpan?> silence, TimeSpan sinceStart, HeartbeatSettings liveness)
+    public static NodeLivenessDecision Decide(IEnumerable<Node> nodes, Func<NodeId, TimeSpan?> silence, TimeSpan sinceStart, HeartbeatSettings liveness)
     {
         var heard = nodes.Where(n => n.State is not (NodeState.Unknown or NodeState.Incompatible or NodeState.Unrecognized))
-            .Select(n => new HeartbeatAge(n, silence(n.Id) ?? AfterGrace(sinceStart, liveness), silence(n.Id) is not null)).ToList();
+            .Select(n => new HeartbeatAge(n, silence(n.Id) ?? SubtractRestartGrace(sinceStart, liveness), silence(n.Id) is not null)).ToList();
         var live = heard.Where(h => h.Node.State != NodeState.Down).ToList();
 
         // One heartbeat earlier than suspicion, so that the first of many silent nodes is not treated as the only one.
         var quiet = live.Count(h => h.Silence >= liveness.SuspectAfter - liveness.HeartbeatEvery);
         var isMass = live.Count >= FewestForMass && quiet * 2 > live.Count;
-        var turns = heard.Select(h => TurnOf(h, isMass, liveness)).OfType<NodeStateChange>().ToList();
+        var turns = heard.Select(h => DecideStateChange(h, isMass, liveness)).OfType<NodeStateChange>().ToList();
         var waits = live.SelectMany(h => (TimeSpan[])[liveness.SuspectAfter - h.Silence, liveness.DownAfter - h.Silence]).Where(w => w > TimeSpan.Zero);
         return new NodeLivenessDecision(turns, isMass, waits.Select(w => (TimeSpan?)w).DefaultIfEmpty().Min());
     }
 
-    private static NodeStateChange? TurnOf(HeartbeatAge heard, bool isMass, HeartbeatSettings liveness)
+    private static NodeStateChange? DecideStateChange(HeartbeatAge heard, bool isMass, HeartbeatSettings liveness)
     {
         var (node, silence, wasHeard) = heard;
         var speaking = node.EngineProblem is null ? NodeState.Ready : NodeState.EngineDown;
@@ -48,7 +48,7 @@ internal sealed record NodeLivenessDecision(IReadOnlyList<NodeStateChange> Turns
         return node.State == NodeState.Suspected ? null : new NodeStateChange(node.Id, NodeState.Suspected);
     }
 
-    private static TimeSpan AfterGrace(TimeSpan sinceStart, HeartbeatSettings liveness)
+    private static TimeSpan SubtractRestartGrace(TimeSpan sinceStart, HeartbeatSettings liveness)
     {
         var beyond = sinceStart - (liveness.RestartGrace - liveness.SuspectAfter);
         return beyond > TimeSpan.Zero ? beyond : TimeSpan.Zero;

@@ -29,12 +29,12 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             {
                 foreach (var earlier in tx.State.Nodes.Where(n => n.IsManager && n.Id != id).ToList())
                     tx.Put(earlier with { IsManager = false });
-                tx.Put((tx.State.Find(id) ?? NewNode(tx.State, id, hostname, address)) with { IsManager = true });
+                tx.Put((tx.State.Find(id) ?? CreateNode(tx.State, id, hostname, address)) with { IsManager = true });
             },
             ct);
 
     /// <exception cref="WorkerConnectionException">The node was removed while its worker connected: it must join again.</exception>
-    public async Task<Node> WelcomeAsync(WorkerHello hello, CancellationToken ct) =>
+    public async Task<Node> RegisterAsync(WorkerHello hello, CancellationToken ct) =>
         await store.UpdateAsync(
             tx =>
             {
@@ -43,7 +43,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                 // Every node is registered before its worker connects: a new record would have no key, like the server's own.
                 var node = tx.State.Find(hello.NodeId)
                     ?? throw new WorkerConnectionException($"Node {hello.NodeId} was removed from the cluster. To add the machine again, join with a new token (gantry node token create).") { IsRefused = true, IsOnRecord = true };
-                var next = Seen(node, hello.Facts, hello.ForeignRanges) with { Address = hello.Address, Mesh = hello.Mesh };
+                var next = WithProperties(node, hello.Facts, hello.ForeignRanges) with { Address = hello.Address, Mesh = hello.Mesh };
                 if (node.State is NodeState.Unknown or NodeState.Incompatible)
                 {
                     next = next with { State = NodeState.Ready, StateSince = now, Problem = null };
@@ -56,7 +56,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             ct);
 
     /// <summary>Shows on the node that its worker's protocol version is not supported.</summary>
-    public async Task RefuseVersionAsync(WorkerHello hello, CancellationToken ct) =>
+    public async Task RecordUnsupportedVersionAsync(WorkerHello hello, CancellationToken ct) =>
         await store.UpdateAsync(
             tx =>
             {
@@ -69,48 +69,48 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             },
             ct);
 
-    public async Task RefuseCopyAsync(NodeId node, string refusal, CancellationToken ct) =>
+    public async Task RecordDuplicateWorkerAsync(NodeId node, string refusal, CancellationToken ct) =>
         await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, refusal) { NodeId = node }), ct);
 
     public async Task ApplyReportAsync(NodeReport report, CancellationToken ct)
     {
         // Every ten seconds, a node repeats what it reported before.
-        if (report.Images is null && store.Current.Find(report.NodeId) is { } known && Learned(known, report) == known && StateOf(known, report) == known.State)
+        if (report.Images is null && store.Current.Find(report.NodeId) is { } known && ApplyReport(known, report) == known && DeriveState(known, report) == known.State)
             return;
         await store.UpdateAsync(
             tx =>
             {
                 if (tx.State.Find(report.NodeId) is not { } node)
                     return;
-                var next = WithState(tx, node, Learned(node, report), StateOf(node, report));
+                var next = WithState(tx, node, ApplyReport(node, report), DeriveState(node, report));
                 AddEvents(tx, node, next.HeldPorts);
                 if (next.RulesRepairedAt != node.RulesRepairedAt)
                     tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRulesRepaired, $"Node {node.Name} restored firewall rules or mesh settings of Gantry that another program had changed.") { NodeId = node.Id });
                 AddIngressEvent(tx, node, next.IngressProblem);
                 if (next != node)
                     tx.Put(next);
-                if (report.Images is { } images && !(tx.State.ImagesOn(node.Id) is { } listed && JsonWithoutDefaults.AreEqual(listed.Images, images)))
+                if (report.Images is { } images && !(tx.State.FindImageInventory(node.Id) is { } listed && JsonWithoutDefaults.AreEqual(listed.Images, images)))
                     tx.Put(new ImageInventory(node.Id, images));
             },
             ct);
     }
 
-    private static Node Learned(Node node, NodeReport report) => WithUsage(Seen(node, report.Facts, report.ForeignRanges), report.Usage) with
+    private static Node ApplyReport(Node node, NodeReport report) => WithUsage(WithProperties(node, report.Facts, report.ForeignRanges), report.Usage) with
     {
         EngineProblem = report.EngineProblem,
         HasUnseenTasks = report.EngineProblem is not null && report.Facts == ReportedNodeProperties.Unknown,
-        RefusedRanges = Kept(node.RefusedRanges, report.RefusedRanges),
-        ForeignVolumes = Kept(node.ForeignVolumes, report.ForeignVolumes),
-        MadeNetworks = KeptSpecs(node.MadeNetworks, report.MadeNetworks),
-        MadeVolumes = KeptSpecs(node.MadeVolumes, report.MadeVolumes),
-        VolumeCopies = KeptSpecs(node.VolumeCopies, report.VolumeCopies) ?? [],
+        RefusedRanges = MergeList(node.RefusedRanges, report.RefusedRanges),
+        ForeignVolumes = MergeList(node.ForeignVolumes, report.ForeignVolumes),
+        MadeNetworks = MergeSpecs(node.MadeNetworks, report.MadeNetworks),
+        MadeVolumes = MergeSpecs(node.MadeVolumes, report.MadeVolumes),
+        VolumeCopies = MergeSpecs(node.VolumeCopies, report.VolumeCopies) ?? [],
         RulesRepairedAt = report.RulesRepairedAt ?? node.RulesRepairedAt,
         HeldPorts = report.HeldPorts is { } held && !held.SequenceEqual(node.HeldPorts) ? held : node.HeldPorts,
         IngressProblem = report.IngressProblem,
     };
 
     // NodeWatch handles the return of unreachable nodes: it knows since when they were unreachable, and how often.
-    private static NodeState StateOf(Node node, NodeReport report) =>
+    private static NodeState DeriveState(Node node, NodeReport report) =>
         node.State is NodeState.Suspected or NodeState.Down ? node.State
         : report.EngineProblem is null ? NodeState.Ready
         : NodeState.EngineDown;
@@ -126,8 +126,8 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
         return node with { State = state, StateSince = now, Problem = node.EngineProblem };
     }
 
-    private Node NewNode(Snapshot state, NodeId id, string hostname, string address) => new(
-        id, state.FreeNodeName(hostname), NodeState.Unknown, NodeAvailability.Active, address, ReportedNodeProperties.Unknown, state.FreeNodeIndex(), time.GetUtcNow());
+    private Node CreateNode(Snapshot state, NodeId id, string hostname, string address) => new(
+        id, state.FindFreeNodeName(hostname), NodeState.Unknown, NodeAvailability.Active, address, ReportedNodeProperties.Unknown, state.FindFreeNodeIndex(), time.GetUtcNow());
 
     private void AddEvents(Transaction tx, Node node, IReadOnlyList<ConflictingPort> held)
     {
@@ -155,16 +155,16 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
 
     // A worker whose engine is down reports neither: the known values stay valid. Equal lists keep their identity,
     // because a record with a different list object counts as changed, and would be stored with every report.
-    private static Node Seen(Node node, ReportedNodeProperties facts, IReadOnlyList<string>? foreignRanges) => node with
+    private static Node WithProperties(Node node, ReportedNodeProperties facts, IReadOnlyList<string>? foreignRanges) => node with
     {
         Facts = facts == ReportedNodeProperties.Unknown || facts == node.Facts || JsonWithoutDefaults.Write(facts) == JsonWithoutDefaults.Write(node.Facts) ? node.Facts : facts,
-        ForeignRanges = Kept(node.ForeignRanges, foreignRanges),
+        ForeignRanges = MergeList(node.ForeignRanges, foreignRanges),
     };
 
-    private static IReadOnlyList<T> Kept<T>(IReadOnlyList<T> known, IReadOnlyList<T>? said) =>
-        said?.Unless(known) ?? known;
+    private static IReadOnlyList<T> MergeList<T>(IReadOnlyList<T> known, IReadOnlyList<T>? said) =>
+        said?.ReuseIfEqual(known) ?? known;
 
-    private static IReadOnlyList<T>? KeptSpecs<T>(IReadOnlyList<T>? known, IReadOnlyList<T>? said) =>
+    private static IReadOnlyList<T>? MergeSpecs<T>(IReadOnlyList<T>? known, IReadOnlyList<T>? said) =>
         said is null || (known is not null && JsonWithoutDefaults.AreEqual(known, said)) ? known : said;
 
     private static Node WithUsage(Node node, NodeResourceUsage usage)

@@ -13,12 +13,12 @@ internal static class NodeStateChangeWriter
     /// <param name="wasMassSilence">The value of the previous decision.</param>
     public static void Apply(Transaction tx, NodeLivenessDecision plan, bool wasMassSilence, DateTimeOffset now)
     {
-        foreach (var settled in Settled(tx.State, now).ToList())
+        foreach (var settled in FindStabilizedNodes(tx.State, now).ToList())
             tx.Put(settled with { SettledAt = null, Problem = settled.EngineProblem });
         foreach (var turn in plan.Turns)
         {
             if (tx.State.Find(turn.Node) is { } node)
-                Turn(tx, node, turn, now);
+                ApplyStateChange(tx, node, turn, now);
         }
 
         if (plan.IsMassSilence == wasMassSilence)
@@ -29,9 +29,9 @@ internal static class NodeStateChangeWriter
     }
 
     /// <summary>Flapping nodes that have now been stable for long enough.</summary>
-    public static IEnumerable<Node> Settled(Snapshot state, DateTimeOffset now) => state.Nodes.Where(n => NodeLossTracker.HasSettled(n, now));
+    public static IEnumerable<Node> FindStabilizedNodes(Snapshot state, DateTimeOffset now) => state.Nodes.Where(n => NodeLossTracker.HasSettled(n, now));
 
-    private static void Turn(Transaction tx, Node node, NodeStateChange turn, DateTimeOffset now)
+    private static void ApplyStateChange(Transaction tx, Node node, NodeStateChange turn, DateTimeOffset now)
     {
         var next = node with { State = turn.To, StateSince = now, Problem = node.EngineProblem };
         switch (turn)
@@ -41,26 +41,26 @@ internal static class NodeStateChangeWriter
                 break;
             case { To: NodeState.Suspected, IsWorkerStopped: true }:
                 tx.Put(next with { Problem = "its worker was stopped; its containers keep running" });
-                tx.AddEvent(Event(EventType.NodeWorkerStopped, $"The worker of node {node.Name} was stopped. Its containers keep running; other replicas take their new traffic until it is back."));
+                tx.AddEvent(CreateEvent(EventType.NodeWorkerStopped, $"The worker of node {node.Name} was stopped. Its containers keep running; other replicas take their new traffic until it is back."));
                 break;
             case { To: NodeState.Suspected }:
                 tx.Put(next with { Problem = "heartbeat missed: other replicas take the new traffic of its tasks" });
-                tx.AddEvent(Event(EventType.NodeSuspected, $"Node {node.Name} missed its heartbeats: other replicas take the new traffic of its tasks until it is reachable again."));
+                tx.AddEvent(CreateEvent(EventType.NodeSuspected, $"Node {node.Name} missed its heartbeats: other replicas take the new traffic of its tasks until it is reachable again."));
                 break;
             case { To: NodeState.Down }:
-                tx.Put(NodeLossTracker.Down(next, now));
-                tx.AddEvent(Event(EventType.NodeDown, $"Node {node.Name} is unreachable and marked as down: its tasks are replaced on other nodes."));
+                tx.Put(NodeLossTracker.MarkDown(next, now));
+                tx.AddEvent(CreateEvent(EventType.NodeDown, $"Node {node.Name} is unreachable and marked as down: its tasks are replaced on other nodes."));
                 break;
             case { To: var to } when node.State == to:
                 tx.Put(next);
                 break;
             default:
-                tx.Put(node.State == NodeState.Down ? NodeLossTracker.Returned(next, now) : next);
-                tx.AddEvent(Event(turn.To == NodeState.Ready ? EventType.NodeReady : EventType.NodeEngineDown, $"Node {node.Name} is reachable again."));
+                tx.Put(node.State == NodeState.Down ? NodeLossTracker.MarkReturned(next, now) : next);
+                tx.AddEvent(CreateEvent(turn.To == NodeState.Ready ? EventType.NodeReady : EventType.NodeEngineDown, $"Node {node.Name} is reachable again."));
                 break;
         }
 
-        ClusterEvent Event(string type, string text) => new(now, type, text) { NodeId = node.Id };
+        ClusterEvent CreateEvent(string type, string text) => new(now, type, text) { NodeId = node.Id };
     }
 }
 

@@ -42,7 +42,7 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
             var batch = new List<PendingReport>();
             while (_reports.Reader.TryRead(out var posted))
                 batch.Add(posted);
-            answered = AnswerAsync(batch, await StoreAsync(batch, stoppingToken), stoppingToken);
+            answered = AcknowledgeAsync(batch, await StoreAsync(batch, stoppingToken), stoppingToken);
         }
 
         await answered;
@@ -72,7 +72,7 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         }
     }
 
-    private async Task AnswerAsync(List<PendingReport> batch, Task stored, CancellationToken ct)
+    private async Task AcknowledgeAsync(List<PendingReport> batch, Task stored, CancellationToken ct)
     {
         try
         {
@@ -110,16 +110,16 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
             }
 
             // Workers repeat their last reports in every new session.
-            if (report.Observed.At == task.Observed.At && report.Observed.SaysTheSameAs(task.Observed))
+            if (report.Observed.At == task.Observed.At && report.Observed.HasSameContent(task.Observed))
                 continue;
 
-            var next = Seen(task, report.Observed, now);
+            var next = ApplyStatus(task, report.Observed, now);
             tx.Put(next);
             Pin(tx, task, report.Observed);
-            if (EventOf(task, next, now) is { } happened)
+            if (CreateTransitionEvent(task, next, now) is { } happened)
                 tx.AddEvent(happened);
-            foreach (var warning in warnings.Of(next))
-                tx.AddEvent(Event(next, EventType.TaskEngineWarned, $"Engine warning: {warning}", now));
+            foreach (var warning in warnings.GetNewWarnings(next))
+                tx.AddEvent(CreateEvent(next, EventType.TaskEngineWarned, $"Engine warning: {warning}", now));
         }
 
         return ignored;
@@ -144,7 +144,7 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
             tx.Put(reporter.RemoveVolumes([.. removed.Except(reporter.ForeignVolumes)]));
     }
 
-    private static ServiceTask Seen(ServiceTask task, ObservedTaskStatus observed, DateTimeOffset now)
+    private static ServiceTask ApplyStatus(ServiceTask task, ObservedTaskStatus observed, DateTimeOffset now)
     {
         // Final states never change: later reports, perhaps after a restart and with less information, can only add
         // that the container is gone.
@@ -169,20 +169,20 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
             return;
 
         // Otherwise a single compromised node could decide what all others pull and run.
-        if (!ImageReferenceParser.IsId(identity) && ImageReferenceParser.NameOf(identity) != ImageReferenceParser.NameOf(revision.Container.Image))
+        if (!ImageReferenceParser.IsId(identity) && ImageReferenceParser.GetRepository(identity) != ImageReferenceParser.GetRepository(revision.Container.Image))
             return;
         tx.Put(revision with { PinnedImage = identity, IsLocalImage = !identity.Contains('@', StringComparison.Ordinal), ImageContent = observed.ImageContent });
     }
 
-    private static ClusterEvent? EventOf(ServiceTask before, ServiceTask after, DateTimeOffset now)
+    private static ClusterEvent? CreateTransitionEvent(ServiceTask before, ServiceTask after, DateTimeOffset now)
     {
         if (before.HasEnded || (after.State == before.State && after.Observed.Health == before.Observed.Health))
             return null;
-        var type = TypeOf(before, after);
-        return type is null ? null : Event(after, type, after.Observed.Reason, now);
+        var type = GetEventType(before, after);
+        return type is null ? null : CreateEvent(after, type, after.Observed.Reason, now);
     }
 
-    private static ClusterEvent Event(ServiceTask task, string type, string words, DateTimeOffset now) => new(now, type, $"{task.Name}: {words}")
+    private static ClusterEvent CreateEvent(ServiceTask task, string type, string words, DateTimeOffset now) => new(now, type, $"{task.Name}: {words}")
     {
         Stack = task.Stack,
         Service = task.Service,
@@ -190,13 +190,13 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         NodeId = task.NodeId,
     };
 
-    private static string? TypeOf(ServiceTask before, ServiceTask after)
+    private static string? GetEventType(ServiceTask before, ServiceTask after)
     {
         if (after.IsInService && !before.IsInService)
             return EventType.TaskInService;
         if (after.State == TaskState.Running)
             return after.Observed.Health == TaskHealth.Unhealthy ? EventType.TaskUnhealthy : null;
-        return after.HasEnded ? EventType.Ended(after.State) : null;
+        return after.HasEnded ? EventType.FromFinalState(after.State) : null;
     }
 
     [LoggerMessage(LogLevel.Warning, "Could not store status reports; the worker sends them again: {Reason}")]

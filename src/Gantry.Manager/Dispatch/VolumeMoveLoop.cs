@@ -34,7 +34,7 @@ internal sealed class VolumeMoveLoop(
                     await StopAsync(runs, id);
                 foreach (var move in moves)
                     await AdvanceAsync(state, move, runs, leadership);
-                await store.ChangedAsync(state.Revision, leadership);
+                await store.WaitForChangeAsync(state.Revision, leadership);
             }
         }
         finally

@@ -50,18 +50,18 @@ internal sealed class VolumeMoveRun(
         await ConnectAsync(volumes, ct);
         await PrepareImagesAsync(volumes, ct);
         for (var pass = 1; pass <= MaxLivePasses && await CopyPassAsync(isFinal: false, ct) >= SmallPassBytes; pass++)
-            Failpoint.Pass("move.manager-copy");
+            Failpoint.Hit("move.manager-copy");
 
         await EnterAsync(VolumeMovePhase.Stopping, ct);
-        Failpoint.Pass("move.manager-stopping");
+        Failpoint.Hit("move.manager-stopping");
         while (store.Current is var state && state.FindHolders(move.From, volumes).Any())
-            await store.ChangedAsync(state.Revision, ct);
+            await store.WaitForChangeAsync(state.Revision, ct);
 
         await EnterAsync(VolumeMovePhase.Finishing, ct);
         await CopyPassAsync(isFinal: true, ct);
-        Failpoint.Pass("move.manager-verified");
+        Failpoint.Hit("move.manager-verified");
         await store.UpdateAsync(tx => VolumeMoveTransitions.Complete(tx, move.Id, _relays.Select(r => r.Warning).OfType<string>(), time.GetUtcNow()), ct);
-        Failpoint.Pass("move.manager-switched");
+        Failpoint.Hit("move.manager-switched");
     }
 
     private async Task ConnectAsync(List<Volume> volumes, CancellationToken ct)

@@ -39,13 +39,13 @@ internal sealed class WorkerConnection : IDisposable
     }
 
     /// <summary>Queues a stream request; waits while too many are pending.</summary>
-    public async ValueTask RequestAsync(WorkerStreamRequest request, CancellationToken ct)
+    public async ValueTask EnqueueRequestAsync(WorkerStreamRequest request, CancellationToken ct)
     {
         await _requests.Writer.WriteAsync(request, ct);
         Wake();
     }
 
-    public WorkerStreamRequest? NextRequest() => _requests.Reader.TryRead(out var request) ? request : null;
+    public WorkerStreamRequest? DequeueRequest() => _requests.Reader.TryRead(out var request) ? request : null;
 
     public void End()
     {

@@ -44,24 +44,24 @@ internal sealed class WorkerSessions(
     private int _looked;
     private ClusterWideAssignments? _shared;
 
-    public async Task<WorkerHelloResponse> HelloAsync(WorkerHello hello, CancellationToken ct)
+    public async Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct)
     {
         if (hello.MinVersion > WorkerProtocolVersion.Newest || hello.MaxVersion < WorkerProtocolVersion.Oldest)
         {
-            await registration.RefuseVersionAsync(hello, ct);
+            await registration.RecordUnsupportedVersionAsync(hello, ct);
             throw new WorkerConnectionException($"This manager supports versions {WorkerProtocolVersion.Oldest} to {WorkerProtocolVersion.Newest} of the worker protocol, but the worker supports {hello.MinVersion} to {hello.MaxVersion}. Install the same version of Gantry on both machines. The containers of the worker keep running.") { IsRefused = true, IsOnRecord = true };
         }
 
         if (_greeted.TryGetValue(hello.NodeId, out var speaker) && speaker.IsAnother(hello) && await IsThereAsync(hello.NodeId, ct))
-            throw await RefuseCopyAsync(speaker, hello, ct);
+            throw await RejectDuplicateWorkerAsync(speaker, hello, ct);
 
         pulse.RecordStart(hello.NodeId);
         _greeted.AddOrUpdate(hello.NodeId, _ => new WorkerInstance(hello), (_, before) => before.IsAnother(hello) ? new WorkerInstance(hello) : before);
-        var node = await registration.WelcomeAsync(hello, ct);
+        var node = await registration.RegisterAsync(hello, ct);
         var state = store.Current;
         return new WorkerHelloResponse(Math.Min(hello.MaxVersion, WorkerProtocolVersion.Newest), state.Settings.ClusterId.ToString(), node.Name, state.Revision.Epoch)
         {
-            HeartbeatEvery = pulse.Beat(hello.NodeId, state.Settings.Liveness),
+            HeartbeatEvery = pulse.RecordHeartbeat(hello.NodeId, state.Settings.Liveness),
             Managers = managers(),
             Authorities = authority.CertificatePem,
         };
@@ -87,9 +87,9 @@ internal sealed class WorkerSessions(
         {
             while (!open.IsCancellationRequested)
             {
-                while (line.NextRequest() is { } request)
+                while (line.DequeueRequest() is { } request)
                     yield return new ManagerToWorkerMessage(Stream: request);
-                if (line.Feed.Next(Shared(), open.Token) is { } next)
+                if (line.Feed.BuildNext(GetSharedAssignments(), open.Token) is { } next)
                     yield return new ManagerToWorkerMessage(Assignments: next);
                 else
                     await line.WaitAsync(open.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -107,7 +107,7 @@ internal sealed class WorkerSessions(
 
     public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => inbox.PostAsync(report, ct);
 
-    public Task<HeartbeatResponse> HeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
+    public Task<HeartbeatResponse> SendHeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
     {
         // A restarted manager does not know the session: after a new hello, the worker gets the full set.
         if (!_greeted.ContainsKey(node))
@@ -129,12 +129,12 @@ internal sealed class WorkerSessions(
             }
         }
 
-        return Task.FromResult(new HeartbeatResponse { HeartbeatEvery = pulse.Beat(node, store.Current.Settings.Liveness) });
+        return Task.FromResult(new HeartbeatResponse { HeartbeatEvery = pulse.RecordHeartbeat(node, store.Current.Settings.Liveness) });
     }
 
     public Task ReportAsync(NodeReport report, CancellationToken ct)
     {
-        pulse.Beat(report.NodeId);
+        pulse.RecordHeartbeat(report.NodeId);
         usages.Put(report);
         return registration.ApplyReportAsync(report, ct);
     }
@@ -142,17 +142,17 @@ internal sealed class WorkerSessions(
     /// <exception cref="WorkerConnectionException">
     /// No task of the node uses this registry: a compromised node must not get the logins of all registries.
     /// </exception>
-    public Task<RegistryLogin?> LoginForAsync(NodeId node, string registryHost, CancellationToken ct) =>
-        NodeAssignments.PullsFrom(store.Current, node, registryHost)
+    public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
+        NodeAssignments.NeedsRegistry(store.Current, node, registryHost)
             ? Task.FromResult(openLogin(registryHost))
             : throw new WorkerConnectionException($"Node {node} requested the login for {registryHost}, but none of its tasks uses an image from there.") { IsRefused = true };
 
     /// <exception cref="WorkerConnectionException">Neither a task nor the ingress of the node uses it.</exception>
-    public Task<SecretValue?> SecretForAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct)
+    public Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct)
     {
         var state = store.Current;
-        if (!NodeAssignments.Uses(state, node, kind, name, version) && !Shared().Ingress.Needs(node, kind, name, version))
-            throw new WorkerConnectionException($"Node {node} requested the {SecretKindNames.Of(kind)} {name}, but none of its tasks uses it.") { IsRefused = true };
+        if (!NodeAssignments.Uses(state, node, kind, name, version) && !GetSharedAssignments().Ingress.Needs(node, kind, name, version))
+            throw new WorkerConnectionException($"Node {node} requested the {SecretKindNames.Format(kind)} {name}, but none of its tasks uses it.") { IsRefused = true };
         if (kind == SecretKind.Certificate)
             return Task.FromResult(state.FindCertificate(name) is { } certificate ? new SecretValue([.. Encoding.ASCII.GetBytes(certificate.Chain + "\n"), .. openSecret(certificate.SealedKey)]) : null);
         return Task.FromResult(state.FindSecret(kind, name, version) is { } secret ? new SecretValue(openSecret(secret.Sealed)) : null);
@@ -187,7 +187,7 @@ internal sealed class WorkerSessions(
         var opened = streams.Expect(node, request.Id);
         try
         {
-            await line.RequestAsync(request, ct);
+            await line.EnqueueRequestAsync(request, ct);
             return new WorkerSessionStream(await opened.WaitAsync(OpensWithin, ct), line.Ended);
         }
         catch (TimeoutException late)
@@ -221,30 +221,30 @@ internal sealed class WorkerSessions(
         }
     }
 
-    private async Task<WorkerConnectionException> RefuseCopyAsync(WorkerInstance speaker, WorkerHello copy, CancellationToken ct)
+    private async Task<WorkerConnectionException> RejectDuplicateWorkerAsync(WorkerInstance speaker, WorkerHello copy, CancellationToken ct)
     {
         var name = store.Current.Find(copy.NodeId)?.Name ?? copy.Hostname;
         var refusal = $"Two machines use the key of node {name}: {speaker.Address} is connected, so {copy.Address} was rejected. One data directory is a copy of the other. Delete node.key and node.json in the copy, and join that machine with its own token (gantry node token create).";
         if (speaker.IsNewCopy(copy))
-            await registration.RefuseCopyAsync(copy.NodeId, refusal, ct);
+            await registration.RecordDuplicateWorkerAsync(copy.NodeId, refusal, ct);
         return new WorkerConnectionException(refusal) { IsRefused = true, IsOnRecord = true };
     }
 
     // A node keeps its rules while its worker reconnects or restarts. One that is down cannot be waited for: it may be gone for good.
     private bool IsEverywhere(long revision)
     {
-        var shared = Shared();
+        var shared = GetSharedAssignments();
         return shared.State.Nodes.All(node => node.State is NodeState.Down or NodeState.Incompatible
             || (_lines.TryGetValue(node.Id, out var line) ? line.Feed.HasApplied(shared, revision) : node.State is NodeState.Unknown));
     }
 
     /// <summary>The shared assignments for the newest snapshot, computed by the first session that needs them.</summary>
-    private ClusterWideAssignments Shared()
+    private ClusterWideAssignments GetSharedAssignments()
     {
         lock (_sharing)
         {
             var state = store.Current;
-            return _shared?.State == state ? _shared : _shared = ClusterWideAssignments.Of(state, _shared);
+            return _shared?.State == state ? _shared : _shared = ClusterWideAssignments.Build(state, _shared);
         }
     }
 
@@ -258,14 +258,14 @@ internal sealed class WorkerSessions(
         {
             for (var seen = ClusterRevision.None; ;)
             {
-                await store.ChangedAsync(seen, CancellationToken.None);
-                var shared = Shared();
+                await store.WaitForChangeAsync(seen, CancellationToken.None);
+                var shared = GetSharedAssignments();
                 if (shared.State.Revision == seen)
                     return;
                 seen = shared.State.Revision;
                 foreach (var (_, line) in _lines)
                 {
-                    if (!line.Feed.HoldsIn(shared))
+                    if (!line.Feed.IsUpToDate(shared))
                         line.Wake();
                 }
             }

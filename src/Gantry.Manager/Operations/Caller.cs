@@ -43,10 +43,10 @@ internal sealed record Caller(string Name, AccessLevel Access)
     public string? Authority { get; init; }
 
     /// <param name="stack">Null: in the whole cluster.</param>
-    public AccessLevel In(string? stack) => Stack is not null && stack != Stack ? AccessLevel.Self : stack is not null && Stacks.TryGetValue(stack, out var more) && more > Access ? more : Access;
+    public AccessLevel GetAccessLevel(string? stack) => Stack is not null && stack != Stack ? AccessLevel.Self : stack is not null && Stacks.TryGetValue(stack, out var more) && more > Access ? more : Access;
 
     /// <param name="stack">Null for objects that belong to no stack.</param>
-    public bool MaySee(string? stack) => In(stack) >= AccessLevel.Read;
+    public bool CanSee(string? stack) => GetAccessLevel(stack) >= AccessLevel.Read;
 
     /// <summary>
     /// Checks whether the caller may deploy what needs access to the nodes. Runs before anything is done on their
@@ -54,19 +54,19 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// </summary>
     /// <param name="reach">The result of <see cref="StackHostPrivilegeDetector"/>.</param>
     /// <returns>Null when they may, or when no special access is needed.</returns>
-    public StackChangeOutcome.Forbidden? RefuseReach(IEnumerable<Privilege> reach) =>
-        NotAllowed(reach) is { Count: > 0 } refused
-            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Text(refused)}. Remove these settings, or ask a user with the role operator to deploy the stack. {RuleHint(refused)}")
+    public StackChangeOutcome.Forbidden? CheckHostAccess(IEnumerable<Privilege> reach) =>
+        GetDeniedPrivileges(reach) is { Count: > 0 } refused
+            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(refused)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(refused)}")
             : null;
 
     /// <summary>
     /// Checks whether the caller may decide what runs in containers that somebody else gave access to the nodes: with a
     /// shell in one, they would have that access too.
     /// </summary>
-    /// <inheritdoc cref="RefuseReach"/>
-    public StackChangeOutcome.Forbidden? RefuseUse(IEnumerable<Privilege> reach) =>
-        NotAllowed(reach) is { Count: > 0 } refused
-            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Text(refused)}. Ask a user with the role operator. {RuleHint(refused)}")
+    /// <inheritdoc cref="CheckHostAccess"/>
+    public StackChangeOutcome.Forbidden? CheckPrivilegedUse(IEnumerable<Privilege> reach) =>
+        GetDeniedPrivileges(reach) is { Count: > 0 } refused
+            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Format(refused)}. Ask a user with the role operator. {FormatRuleHint(refused)}")
             : null;
 
     /// <summary>
@@ -74,21 +74,21 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// </summary>
     /// <param name="foreign">The result of <see cref="CrossStackReferenceFinder"/>.</param>
     /// <returns>Null when they may.</returns>
-    public StackChangeOutcome.Forbidden? RefuseForeign(IEnumerable<Privilege> foreign) =>
-        Stack is not null && NotAllowed(foreign) is { Count: > 0 } refused
-            ? new StackChangeOutcome.Forbidden($"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Text(refused)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {RuleHint(refused)}")
+    public StackChangeOutcome.Forbidden? CheckCrossStackAccess(IEnumerable<Privilege> foreign) =>
+        Stack is not null && GetDeniedPrivileges(foreign) is { Count: > 0 } refused
+            ? new StackChangeOutcome.Forbidden($"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(refused)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(refused)}")
             : null;
 
     /// <summary>Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.</summary>
     /// <returns>Why not, for display; null when they may.</returns>
-    public string? RefuseImageName(string image) =>
-        NotAllowed([Privilege.Of("image.name", ImageReferenceParser.NameOf(ImageReferenceParser.Familiar(image)))]) is { Count: > 0 } refused
-            ? $"The nodes know the image only by its ID, because {Name} has no permission to set the name {image} for all stacks. A deploy from this machine uses it anyway. {RuleHint(refused)}"
+    public string? CheckImageName(string image) =>
+        GetDeniedPrivileges([Privilege.Create("image.name", ImageReferenceParser.GetRepository(ImageReferenceParser.ToFamiliarName(image)))]) is { Count: > 0 } refused
+            ? $"The nodes know the image only by its ID, because {Name} has no permission to set the name {image} for all stacks. A deploy from this machine uses it anyway. {FormatRuleHint(refused)}"
             : null;
 
-    private List<Privilege> NotAllowed(IEnumerable<Privilege> privileges) => Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
+    private List<Privilege> GetDeniedPrivileges(IEnumerable<Privilege> privileges) => Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
 
     // To be pasted into an administrator's shell, and the values are the caller's: they are quoted.
-    private string RuleHint(List<Privilege> refused) =>
+    private string FormatRuleHint(List<Privilege> refused) =>
         $"An administrator can allow it with: gantry user update {Name} {string.Join(' ', refused.Select(p => $"--allow-add '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
 }

@@ -14,7 +14,7 @@ internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset
     /// <param name="service">Null: the whole stack.</param>
     public Deployment Begin(DeploymentTrigger kind, string stack, string? service, int from, int to, int? replicas = null)
     {
-        var deployment = new Deployment(Ids.NextDeployment(), stack, service, kind, from, to, DeploymentState.Running, Actor.Name, Now) { Replicas = replicas };
+        var deployment = new Deployment(Ids.CreateDeploymentId(), stack, service, kind, from, to, DeploymentState.Running, Actor.Name, Now) { Replicas = replicas };
         Tx.Put(deployment);
         return deployment;
     }
@@ -28,15 +28,15 @@ internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset
 
     /// <summary>Reports that there is nothing to change; an earlier change may still be in progress.</summary>
     /// <param name="service">Null: the whole stack.</param>
-    public StackChangeOutcome.Unchanged Unchanged(string stack, string? service, string reason)
+    public StackChangeOutcome.Unchanged ReportUnchanged(string stack, string? service, string reason)
     {
-        var newest = Newest(stack, service);
+        var newest = FindLatestDeployment(stack, service);
         return new StackChangeOutcome.Unchanged(stack, reason) { UnderWay = newest is { State: DeploymentState.Running } ? newest.Id : null };
     }
 
     /// <summary>The last deployment of the whole stack, or of this service alone if that is newer.</summary>
-    public Deployment? Newest(string stack, string? service) =>
-        Tx.State.DeploymentsOf(stack).LastOrDefault(d => d.Service is null || d.Service == service);
+    public Deployment? FindLatestDeployment(string stack, string? service) =>
+        Tx.State.GetDeployments(stack).LastOrDefault(d => d.Service is null || d.Service == service);
 
     public void RecordEvent(string type, string message, string? stack = null, string? service = null) =>
         Tx.AddEvent(new ClusterEvent(Now, type, message) { Stack = stack, Service = service, Actor = Actor.Name, Address = Actor.Address });

@@ -7,7 +7,7 @@ namespace Gantry.Manager.Operations;
 internal readonly record struct ClusterEtagPrecondition(ClusterRevision? Seen)
 {
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
-    public string? Refuse(Snapshot state) => Seen is null || Seen == state.ModifiedAt(StoredObjectKey.Settings)
+    public string? Check(Snapshot state) => Seen is null || Seen == state.GetModifiedRevision(StoredObjectKey.Settings)
         ? null
-        : $"The cluster settings are at revision {state.ModifiedAt(StoredObjectKey.Settings)}, but the request expects {Seen}. Read them again, then retry.";
+        : $"The cluster settings are at revision {state.GetModifiedRevision(StoredObjectKey.Settings)}, but the request expects {Seen}. Read them again, then retry.";
 }

@@ -21,7 +21,7 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
         {
             StackChangeOutcome? planned = null;
             var state = store.Current;
-            var plan = PlanOf(tx => planned = apply(tx), actor, time.GetUtcNow(), state);
+            var plan = BuildPlan(tx => planned = apply(tx), actor, time.GetUtcNow(), state);
             return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan };
         }
 
@@ -35,15 +35,15 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
             ct);
         return new StackChangeReport(outcome, IsDryRun: false, store.Current.Revision)
         {
-            Plan = isMinimal => isMinimal && StackOf(outcome) is { } stack ? StackStateDiffBuilder.Nothing(stack, @base) : PlanOf(apply, actor, now, @base),
+            Plan = isMinimal => isMinimal && GetStackName(outcome) is { } stack ? StackStateDiffBuilder.CreateEmpty(stack, @base) : BuildPlan(apply, actor, now, @base),
         };
     }
 
     // The plan starts from exactly the state that the change was committed on, so it shows this change and no other.
-    private StackChangePlan? PlanOf(Func<ChangeContext, StackChangeOutcome> apply, Actor actor, DateTimeOffset now, Snapshot @base) =>
-        StackChangePlanner.Of(@base, store.Limits, tx => StackOf(apply(new ChangeContext(tx, actor, now, ids))), now, ids);
+    private StackChangePlan? BuildPlan(Func<ChangeContext, StackChangeOutcome> apply, Actor actor, DateTimeOffset now, Snapshot @base) =>
+        StackChangePlanner.Plan(@base, store.Limits, tx => GetStackName(apply(new ChangeContext(tx, actor, now, ids))), now, ids);
 
-    private static string? StackOf(StackChangeOutcome outcome) => outcome switch
+    private static string? GetStackName(StackChangeOutcome outcome) => outcome switch
     {
         StackChangeOutcome.DeploymentStarted made => made.Stack,
         StackChangeOutcome.Unchanged unchanged => unchanged.Stack,

@@ -12,21 +12,21 @@ namespace Gantry.Manager.Operations;
 internal static class CrossStackReferenceFinder
 {
     /// <returns>One for each such field.</returns>
-    public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
+    public static IEnumerable<Privilege> Find(Snapshot state, StackSpec stack) =>
     [
-        .. stack.Networks.Where(n => n.External).Select(n => Privilege.Of($"networks.{n.Name}: external", "external.networks", n.Name)),
-        .. stack.Networks.Where(n => !n.External && state.FindNetwork(n.Name) is { } known && known.Stack != stack.Name).Select(n => Privilege.Of($"networks.{n.Name}: exists already", "external.networks", n.Name)),
-        .. stack.Volumes.Where(v => v.External).Select(v => Privilege.Of($"volumes.{v.Name}: external", "external.volumes", v.Name)),
-        .. stack.Volumes.Where(v => !v.External && IsOfOthers(state, stack.Name, v.Name)).Select(v => Privilege.Of($"volumes.{v.Name}: exists already", "external.volumes", v.Name)),
+        .. stack.Networks.Where(n => n.External).Select(n => Privilege.Create($"networks.{n.Name}: external", "external.networks", n.Name)),
+        .. stack.Networks.Where(n => !n.External && state.FindNetwork(n.Name) is { } known && known.Stack != stack.Name).Select(n => Privilege.Create($"networks.{n.Name}: exists already", "external.networks", n.Name)),
+        .. stack.Volumes.Where(v => v.External).Select(v => Privilege.Create($"volumes.{v.Name}: external", "external.volumes", v.Name)),
+        .. stack.Volumes.Where(v => !v.External && IsOfOthers(state, stack.Name, v.Name)).Select(v => Privilege.Create($"volumes.{v.Name}: exists already", "external.volumes", v.Name)),
         .. from service in stack.Services
            from kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config]
-           from grant in service.Container.GrantsOf(kind)
+           from grant in service.Container.GetGrants(kind)
            where state.FindSecret(kind, grant.Source) is { } known && known.Stack != stack.Name
-           select Privilege.Of($"services.{service.Name}.{SecretKindNames.Of(kind)}s: {grant.Source}", $"external.{SecretKindNames.Of(kind)}s", grant.Source),
+           select Privilege.Create($"services.{service.Name}.{SecretKindNames.Format(kind)}s: {grant.Source}", $"external.{SecretKindNames.Format(kind)}s", grant.Source),
         .. from service in stack.Services
            from secret in service.Ingress.Select(r => r.BasicAuth).OfType<string>()
            where state.FindSecret(SecretKind.Secret, secret) is { } known && known.Stack != stack.Name
-           select Privilege.Of($"services.{service.Name}.x-gantry.ingress.basic_auth: {secret}", "external.secrets", secret),
+           select Privilege.Create($"services.{service.Name}.x-gantry.ingress.basic_auth: {secret}", "external.secrets", secret),
     ];
 
     // A volume that exists is used as it is.

@@ -17,14 +17,14 @@ internal sealed record NodeEtagPrecondition(string? Seen)
     /// The ETag of a node. It covers only the settings that users change: heartbeats update the node's usage every few
     /// seconds, so an ETag based on its revision would be outdated before anybody could use it.
     /// </summary>
-    public static string TagOf(Node node)
+    public static string GetETag(Node node)
     {
         var decided = new NodeUpdateRequest(node.Availability, new SortedDictionary<string, string>(node.Labels.ToDictionary(), StringComparer.Ordinal));
-        return StableHash.Sha256Hex(JsonSerializer.SerializeToUtf8Bytes(decided, ApiJsonContext.Default.NodeUpdateRequest))[..TagLength];
+        return StableHash.ComputeSha256Hex(JsonSerializer.SerializeToUtf8Bytes(decided, ApiJsonContext.Default.NodeUpdateRequest))[..TagLength];
     }
 
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
-    public string? Refuse(Node node) => Seen is null || Seen == TagOf(node)
+    public string? Check(Node node) => Seen is null || Seen == GetETag(node)
         ? null
         : $"The availability or labels of node '{node.Name}' have changed since they were read. Read them again, then retry.";
 }

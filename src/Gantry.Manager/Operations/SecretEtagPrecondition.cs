@@ -10,12 +10,12 @@ internal sealed record SecretEtagPrecondition(string? Seen, bool MustBeNew)
 {
     /// <param name="newest">Null when it does not exist.</param>
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
-    public string? Refuse(SecretKind kind, string name, StoredSecretVersion? newest)
+    public string? Check(SecretKind kind, string name, StoredSecretVersion? newest)
     {
         if (MustBeNew && newest is not null)
-            return $"The {SecretKindNames.Of(kind)} {name} already exists. To store a new version, use 'gantry {SecretKindNames.Of(kind)} set'.";
-        return Seen is null || Seen == TagOf(newest) ? null : $"The {SecretKindNames.Of(kind)} {name} has changed since it was read. Read it again, then retry.";
+            return $"The {SecretKindNames.Format(kind)} {name} already exists. To store a new version, use 'gantry {SecretKindNames.Format(kind)} set'.";
+        return Seen is null || Seen == GetETag(newest) ? null : $"The {SecretKindNames.Format(kind)} {name} has changed since it was read. Read it again, then retry.";
     }
 
-    public static string? TagOf(StoredSecretVersion? newest) => newest?.Version.ToString(CultureInfo.InvariantCulture);
+    public static string? GetETag(StoredSecretVersion? newest) => newest?.Version.ToString(CultureInfo.InvariantCulture);
 }

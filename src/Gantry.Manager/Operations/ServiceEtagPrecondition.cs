@@ -10,9 +10,9 @@ internal sealed record ServiceEtagPrecondition(ClusterRevision? Seen)
     public static readonly ServiceEtagPrecondition None = new((ClusterRevision?)null);
 
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
-    public string? Refuse(Snapshot state, Service service)
+    public string? Check(Snapshot state, Service service)
     {
-        var now = state.ModifiedAt(StoredObjectKey.Of(service.Id));
+        var now = state.GetModifiedRevision(StoredObjectKey.FromId(service.Id));
         return Seen is { } seen && now != seen
             ? $"Service '{service.FullName}' has changed: it is at revision {now}, but the request expects {seen}. Read the service again, then retry."
             : null;

@@ -10,7 +10,7 @@ internal static class ServiceOverrideFormatter
 {
     private const string Set = "(set by scale or update)";
 
-    public static IEnumerable<string> Of(Service service)
+    public static IEnumerable<string> Format(Service service)
     {
         var (file, overrides) = (service.FileSpec, service.Overrides);
         if (overrides.Replicas is { } replicas)
@@ -24,7 +24,7 @@ internal static class ServiceOverrideFormatter
     }
 
     /// <summary>The overrides that the next deploy discards, one sentence each. Overrides that match the new file are not listed.</summary>
-    public static IEnumerable<string> Replaced(Service service, ServiceSpec next)
+    public static IEnumerable<string> DescribeDiscarded(Service service, ServiceSpec next)
     {
         var overrides = service.Overrides;
         if (overrides.Replicas is { } replicas && replicas != next.Replicas)

@@ -37,7 +37,7 @@ internal abstract record StackChangeOutcome
     public sealed record Rejected(string Reason) : StackChangeOutcome
     {
         /// <param name="problems">All reasons against it, one sentence each.</param>
-        public static Rejected Because(IReadOnlyList<string> problems) => new(string.Join(" ", problems)) { Problems = problems };
+        public static Rejected FromProblems(IReadOnlyList<string> problems) => new(string.Join(" ", problems)) { Problems = problems };
 
         /// <summary>The individual reasons, if there are several.</summary>
         public IReadOnlyList<string> Problems { get; private init; } = [];

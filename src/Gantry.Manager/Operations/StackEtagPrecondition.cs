@@ -14,13 +14,13 @@ internal sealed record StackEtagPrecondition(string? Seen = null, bool MustExist
     public static readonly StackEtagPrecondition None = new();
 
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
-    public string? Refuse(string name, Stack? stack)
+    public string? Check(string name, Stack? stack)
     {
         if (MustBeNew && stack is not null)
             return $"Stack '{name}' already exists at revision {stack.Revision}. To replace it, deploy without If-None-Match.";
         if (stack is null)
             return Seen is null && !MustExist ? null : $"Stack '{name}' no longer exists. List stacks with 'gantry stack ls'.";
-        return Seen is null || Seen == StackETag.Of(stack)
+        return Seen is null || Seen == StackETag.Compute(stack)
             ? null
             : $"Stack '{name}' was changed by {stack.UpdatedBy} since it was read and is now at revision {stack.Revision}. Review the plan, then retry.";
     }
@@ -35,9 +35,9 @@ internal sealed record StackEtagPrecondition(string? Seen = null, bool MustExist
 internal sealed record RegistryLoginEtagPrecondition(ClusterRevision? Seen, bool MustBeNew)
 {
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
-    public string? Refuse(Snapshot state, string host)
+    public string? Check(Snapshot state, string host)
     {
-        var now = state.ModifiedAt(StoredObjectKey.OfRegistry(host));
+        var now = state.GetModifiedRevision(StoredObjectKey.FromRegistry(host));
         if (MustBeNew && now is not null)
             return $"A login for registry '{host}' already exists. Retry without If-None-Match to replace it.";
         if (Seen is not { } seen || now == seen)
@@ -54,11 +54,11 @@ internal readonly record struct JoinTokenEtagPrecondition(ClusterRevision? Seen)
 {
     /// <param name="id">Null when the token is about to be created.</param>
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
-    public string? Refuse(Snapshot state, JoinTokenId? id)
+    public string? Check(Snapshot state, JoinTokenId? id)
     {
         if (Seen is not { } seen)
             return null;
-        var now = id is { } token ? state.ModifiedAt(StoredObjectKey.Of(token)) : null;
+        var now = id is { } token ? state.GetModifiedRevision(StoredObjectKey.FromId(token)) : null;
         return now == seen ? null : $"The request expects a join token at revision {seen}, but {(now is null ? "there is none yet" : $"it is of {now}")}. List join tokens with 'gantry node token ls', then retry.";
     }
 }

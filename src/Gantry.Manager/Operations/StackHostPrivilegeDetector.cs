@@ -19,49 +19,49 @@ internal static class StackHostPrivilegeDetector
     private const string RootRule = "user=root";
 
     /// <returns>One for each field that asks for such access.</returns>
-    public static IEnumerable<Privilege> Of(Snapshot state, StackSpec stack) =>
+    public static IEnumerable<Privilege> Detect(Snapshot state, StackSpec stack) =>
     [
-        .. stack.Services.SelectMany(s => OfContainer(state, s.Name, s.Container)),
-        .. stack.Services.SelectMany(s => OfCreation(state, s.Name, s.Container)),
+        .. stack.Services.SelectMany(s => InspectContainer(state, s.Name, s.Container)),
+        .. stack.Services.SelectMany(s => InspectCreation(state, s.Name, s.Container)),
 
         // A file that takes root away from a service and its sidecar must not be refused for what it replaces.
-        .. NeighboursOf(state, stack).SelectMany(s => OfTasks(state, s).Where(p => p.Rule != RootRule || s.Stack != stack.Name || stack.Services.All(own => own.Name != s.Name))),
-        .. stack.Networks.SelectMany(n => OfNetwork(state, n)),
-        .. stack.Networks.SelectMany(n => OfSubnets(state, stack.Name, n)),
-        .. OfVolumes(stack.Volumes),
-        .. stack.Volumes.SelectMany(v => OfVolume(state, v.Name, v.External)),
+        .. FindNeighbours(state, stack).SelectMany(s => InspectTasks(state, s).Where(p => p.Rule != RootRule || s.Stack != stack.Name || stack.Services.All(own => own.Name != s.Name))),
+        .. stack.Networks.SelectMany(n => InspectNetwork(state, n)),
+        .. stack.Networks.SelectMany(n => InspectSubnets(state, stack.Name, n)),
+        .. InspectVolumes(stack.Volumes),
+        .. stack.Volumes.SelectMany(v => InspectVolume(state, v.Name, v.External)),
     ];
 
     /// <summary>Checks one container with the networks and volumes that it uses. A sidecar also has the access of the container beside it, and so has one whose processes it shares.</summary>
-    public static IEnumerable<Privilege> Of(Snapshot state, string stack, string service, ContainerSpec container)
+    public static IEnumerable<Privilege> Detect(Snapshot state, string stack, string service, ContainerSpec container)
     {
         List<Privilege> found = [];
         var seen = new HashSet<string>(StringComparer.Ordinal);
         for (var name = service; seen.Add(name);)
         {
-            found.AddRange(OfContainer(state, name, container));
-            found.AddRange(container.Networks.Select(n => state.FindNetwork(n.Network)?.Spec).OfType<NetworkSpec>().SelectMany(n => OfNetwork(state, n)));
-            found.AddRange(container.VolumeNames().SelectMany(v => OfVolume(state, v)));
+            found.AddRange(InspectContainer(state, name, container));
+            found.AddRange(container.Networks.Select(n => state.FindNetwork(n.Network)?.Spec).OfType<NetworkSpec>().SelectMany(n => InspectNetwork(state, n)));
+            found.AddRange(container.GetVolumeNames().SelectMany(v => InspectVolume(state, v)));
             if (container.SidecarOf is { } host && state.FindService(stack, host) is { } beside)
                 (name, container) = (host, beside.Container);
         }
 
-        found.AddRange(state.ServicesOf(stack).Where(s => !s.IsRemoved && SeesProcessesOf(s, service)).SelectMany(s => OfContainer(state, s.Name, s.Container)));
+        found.AddRange(state.GetServices(stack).Where(s => !s.IsRemoved && SharesPidNamespace(s, service)).SelectMany(s => InspectContainer(state, s.Name, s.Container)));
         return found;
     }
 
-    public static IEnumerable<Privilege> Of(Snapshot state, Service service) => Of(state, service.Stack, service.Name, service.Container);
+    public static IEnumerable<Privilege> Detect(Snapshot state, Service service) => Detect(state, service.Stack, service.Name, service.Container);
 
     /// <summary>
     /// What the engine and the runtime, root processes on the node, do to create a container: they connect to its registry and to what
     /// its log driver names, and follow its annotations. The container gains no access by that, so a shell in it needs no rule.
     /// </summary>
-    public static IEnumerable<Privilege> OfCreation(Snapshot state, string service, ContainerSpec container) =>
+    public static IEnumerable<Privilege> InspectCreation(Snapshot state, string service, ContainerSpec container) =>
     [
-        .. container.Annotations.Keys.Select(key => Privilege.Of($"services.{service}.annotations: {key}", "annotations", key)),
-        .. container.GetImages().SelectMany(image => OfImage(state, $"services.{service}.image", image)),
+        .. container.Annotations.Keys.Select(key => Privilege.Create($"services.{service}.annotations: {key}", "annotations", key)),
+        .. container.GetImages().SelectMany(image => InspectImage(state, $"services.{service}.image", image)),
         .. container.Logging is { Driver: not ("json-file" or "local" or "none" or "journald") } logging
-            ? [OfDriver("logging", $"services.{service}.logging", logging.Driver, logging.Options)]
+            ? [CreateDriverPrivilege("logging", $"services.{service}.logging", logging.Driver, logging.Options)]
             : (Privilege[])[],
     ];
 
@@ -70,43 +70,43 @@ internal static class StackHostPrivilegeDetector
     /// trust their own machine. So a registry is trusted only if it is the default one, or if a service uses it already.
     /// </summary>
     /// <param name="field">Where the image was named, for the refusal.</param>
-    public static IEnumerable<Privilege> OfImage(Snapshot state, string field, string image)
+    public static IEnumerable<Privilege> InspectImage(Snapshot state, string field, string image)
     {
-        var host = ImageReferenceParser.HostOf(image);
+        var host = ImageReferenceParser.GetRegistryHost(image);
         if (ImageReferenceParser.IsOnLoopbackHost(image))
-            return [Privilege.Of($"{field}: registry {host} on the node", "image.registry", host)];
-        return host is ImageReferenceParser.DefaultHost or $"index.{ImageReferenceParser.DefaultHost}" || state.Services.Any(s => !s.IsRemoved && ImageReferenceParser.HostOf(s.Container.Image) == host)
+            return [Privilege.Create($"{field}: registry {host} on the node", "image.registry", host)];
+        return host is ImageReferenceParser.DefaultHost or $"index.{ImageReferenceParser.DefaultHost}" || state.Services.Any(s => !s.IsRemoved && ImageReferenceParser.GetRegistryHost(s.Container.Image) == host)
             ? []
-            : [Privilege.Of($"{field}: requests from the nodes to {host}, a registry that no service uses yet", "image.registry", host)];
+            : [Privilege.Create($"{field}: requests from the nodes to {host}, a registry that no service uses yet", "image.registry", host)];
     }
 
     /// <summary>
     /// Root in a container is a privilege only where <see cref="ClusterSettings.RunAsNonRoot"/> is set.
     /// </summary>
     /// <param name="user">As compose writes it, <c>USER[:GROUP]</c>. Only a number is known not to be root: the image decides what a name means.</param>
-    public static IEnumerable<Privilege> OfUser(Snapshot state, string field, string? user) =>
+    public static IEnumerable<Privilege> InspectUser(Snapshot state, string field, string? user) =>
         !state.Settings.RunAsNonRoot || (user?.Split(':')[0] is { } id && id.All(char.IsAsciiDigit) && int.TryParse(id, CultureInfo.InvariantCulture, out var number) && number > 0)
             ? []
             : [new Privilege($"{field}: may be root (this cluster requires a number other than 0)", RootRule)];
 
-    public static IEnumerable<Privilege> OfVolume(Snapshot state, string volume) => OfVolume(state, volume, state.FindVolume(volume)?.Spec.External == true);
+    public static IEnumerable<Privilege> InspectVolume(Snapshot state, string volume) => InspectVolume(state, volume, state.FindVolume(volume)?.Spec.External == true);
 
     /// <summary>Write access to a volume can control what runs in the containers that mount it.</summary>
-    public static IEnumerable<Privilege> OfVolumeUsers(Snapshot state, string volume) =>
-        state.Services.Where(s => !s.IsRemoved && MountsAny(s, [volume])).SelectMany(s => OfTasks(state, s));
+    public static IEnumerable<Privilege> InspectVolumeUsers(Snapshot state, string volume) =>
+        state.Services.Where(s => !s.IsRemoved && MountsAny(s, [volume])).SelectMany(s => InspectTasks(state, s));
 
     /// <summary>
     /// Returns the privileges that workers may grant the stack's containers after an authorized deploy: those it
     /// requests, and those of earlier revisions, which a rollback may restore.
     /// </summary>
     /// <returns>Each as its <see cref="Privilege.Description"/>.</returns>
-    public static IReadOnlyList<string> Granted(Snapshot state, StackSpec stack)
+    public static IReadOnlyList<string> GetGrantedPrivileges(Snapshot state, StackSpec stack)
     {
-        var earlier = state.ServicesOf(stack.Name).SelectMany(s => state.RevisionsOf(s.Id)).SelectMany(r => HostPrivilegeDetector.Of(r.Container)).Select(p => p.Description);
+        var earlier = state.GetServices(stack.Name).SelectMany(s => state.GetRevisions(s.Id)).SelectMany(r => HostPrivilegeDetector.Detect(r.Container)).Select(p => p.Description);
 
         // Before the first deploy by a version that records it, all that runs was checked when it was deployed.
         var known = state.FindStack(stack.Name)?.GrantedAccess;
-        return [.. stack.Services.SelectMany(s => HostPrivilegeDetector.Of(s.Container)).Select(p => p.Description).Union(known is null ? earlier : earlier.Intersect(known)).Order(StringComparer.Ordinal)];
+        return [.. stack.Services.SelectMany(s => HostPrivilegeDetector.Detect(s.Container)).Select(p => p.Description).Union(known is null ? earlier : earlier.Intersect(known)).Order(StringComparer.Ordinal)];
     }
 
     /// <returns>The stack with the volumes and networks that workers must find plain, once somebody with this access has deployed it.</returns>
@@ -116,94 +116,94 @@ internal static class StackHostPrivilegeDetector
             return stack with { PlainVolumes = null, PlainNetworks = null };
 
         // Services that were removed from the file keep running.
-        var running = state.ServicesOf(spec.Name).Select(s => s.Container).ToList();
+        var running = state.GetServices(spec.Name).Select(s => s.Container).ToList();
         return stack with
         {
             PlainVolumes =
             [
-                .. spec.Volumes.Where(v => !HostPrivilegeDetector.ReachesOut(v) && !OfVolume(state, v.Name, v.External).Any()).Select(v => v.Name),
-                .. (stack.PlainVolumes ?? []).Except(spec.Volumes.Select(v => v.Name)).Intersect(running.SelectMany(c => c.VolumeNames())),
+                .. spec.Volumes.Where(v => !HostPrivilegeDetector.HasHostAccess(v) && !InspectVolume(state, v.Name, v.External).Any()).Select(v => v.Name),
+                .. (stack.PlainVolumes ?? []).Except(spec.Volumes.Select(v => v.Name)).Intersect(running.SelectMany(c => c.GetVolumeNames())),
             ],
             PlainNetworks =
             [
-                .. spec.Networks.Where(n => !OfNetwork(state, n).Any()).Select(n => n.Name),
+                .. spec.Networks.Where(n => !InspectNetwork(state, n).Any()).Select(n => n.Name),
                 .. (stack.PlainNetworks ?? []).Except(spec.Networks.Select(n => n.Name)).Intersect(running.SelectMany(c => c.Networks).Select(n => n.Network)),
             ],
         };
     }
 
     // Services that run already and that those of the file reach into: as a sidecar, by shared processes, or by a volume.
-    private static IEnumerable<Service> NeighboursOf(Snapshot state, StackSpec stack)
+    private static IEnumerable<Service> FindNeighbours(Snapshot state, StackSpec stack)
     {
         var names = stack.Services.Select(s => s.Name).ToHashSet();
         var hosts = stack.Services.Select(s => s.Container.SidecarOf).ToHashSet();
-        var volumes = stack.Services.SelectMany(s => s.Container.VolumeNames()).ToHashSet();
-        var own = state.ServicesOf(stack.Name).Where(s => hosts.Contains(s.Name) || (!names.Contains(s.Name) && names.Any(n => SeesProcessesOf(s, n))));
+        var volumes = stack.Services.SelectMany(s => s.Container.GetVolumeNames()).ToHashSet();
+        var own = state.GetServices(stack.Name).Where(s => hosts.Contains(s.Name) || (!names.Contains(s.Name) && names.Any(n => SharesPidNamespace(s, n))));
         var mounting = volumes.Count == 0 ? [] : state.Services.Where(s => (s.Stack != stack.Name || !names.Contains(s.Name)) && MountsAny(s, volumes));
         return own.Concat(mounting).Where(s => !s.IsRemoved);
     }
 
     // An update may return to the revision that its tasks still have.
-    private static IEnumerable<Privilege> OfTasks(Snapshot state, Service service) =>
-        state.TasksOf(service.Id).Where(t => t.IsLive).Select(t => t.Revision).Distinct().Select(r => state.FindRevision(service.Id, r)?.Container).OfType<ContainerSpec>()
-            .Append(service.Container).SelectMany(c => Of(state, service.Stack, service.Name, c));
+    private static IEnumerable<Privilege> InspectTasks(Snapshot state, Service service) =>
+        state.GetTasks(service.Id).Where(t => t.IsLive).Select(t => t.Revision).Distinct().Select(r => state.FindRevision(service.Id, r)?.Container).OfType<ContainerSpec>()
+            .Append(service.Container).SelectMany(c => Detect(state, service.Stack, service.Name, c));
 
     private static bool MountsAny(Service service, IReadOnlyCollection<string> volumes) => service.GetVolumes(service.Container)
         .Any(name => volumes.Any(volume => VolumeNameTemplate.Matches(name, volume) || VolumeNameTemplate.Matches(volume, name)));
 
-    private static bool SeesProcessesOf(Service service, string other) => service.Container.Namespaces?.Pid == $"service:{other}";
+    private static bool SharesPidNamespace(Service service, string other) => service.Container.Namespaces?.Pid == $"service:{other}";
 
     // Like a volume, a network that a node has is used as it is. One that is down may have reported it long ago, and checks it itself.
-    private static IEnumerable<Privilege> OfNetwork(Snapshot state, NetworkSpec network) =>
-        OfNetworks(state.Nodes.Where(n => n.State != NodeState.Down).SelectMany(n => n.MadeNetworks ?? []).Where(n => n.Name == network.Name).Prepend(network)).Concat(network.External ? OfExternalNetwork(state, network.Name) : []).Distinct();
+    private static IEnumerable<Privilege> InspectNetwork(Snapshot state, NetworkSpec network) =>
+        InspectNetworks(state.Nodes.Where(n => n.State != NodeState.Down).SelectMany(n => n.MadeNetworks ?? []).Where(n => n.Name == network.Name).Prepend(network)).Concat(network.External ? InspectExternalNetwork(state, network.Name) : []).Distinct();
 
     // A node sends all its traffic for a network's subnet to the containers there.
-    private static IEnumerable<Privilege> OfSubnets(Snapshot state, string stack, NetworkSpec network)
+    private static IEnumerable<Privilege> InspectSubnets(Snapshot state, string stack, NetworkSpec network)
     {
         var known = state.FindNetwork(network.Name) is { } existing && existing.Stack == stack ? existing.Spec : null;
         return new[] { network.Subnet, network.Ipv6Subnet }.Except([known?.Subnet, known?.Ipv6Subnet]).OfType<string>()
-            .Select(subnet => Privilege.Of($"networks.{network.Name}: subnet {subnet}", "networks.subnet", subnet));
+            .Select(subnet => Privilege.Create($"networks.{network.Name}: subnet {subnet}", "networks.subnet", subnet));
     }
 
     // A volume that exists is used as it is, whatever the file says of it: also one of another stack, or of one that is gone.
-    private static IEnumerable<VolumeSpec> Existing(Snapshot state, string volume) =>
+    private static IEnumerable<VolumeSpec> FindExistingVolumes(Snapshot state, string volume) =>
         state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Concat(state.Volumes.Select(v => v.Spec)).Where(v => VolumeNameTemplate.Matches(volume, v.Name));
 
     // Unknown objects could be anything, such as the engine's `host` network or a volume bound to a host folder.
-    private static IEnumerable<Privilege> OfExternalNetwork(Snapshot state, string network) =>
-        state.FindNetwork(network) is { Stack: not null } owned ? OfNetworks([owned.Spec]) : [Privilege.Of($"networks.{network}: not created by Gantry", "external.networks", network)];
+    private static IEnumerable<Privilege> InspectExternalNetwork(Snapshot state, string network) =>
+        state.FindNetwork(network) is { Stack: not null } owned ? InspectNetworks([owned.Spec]) : [Privilege.Create($"networks.{network}: not created by Gantry", "external.networks", network)];
 
-    private static IEnumerable<Privilege> OfVolume(Snapshot state, string volume, bool isExternal)
+    private static IEnumerable<Privilege> InspectVolume(Snapshot state, string volume, bool isExternal)
     {
-        var known = Existing(state, volume).ToList();
+        var known = FindExistingVolumes(state, volume).ToList();
         var isForeign = state.Nodes.Any(n => n.ForeignVolumes.Any(name => VolumeNameTemplate.Matches(volume, name))) || (isExternal && known.TrueForAll(v => v.External));
-        return isForeign ? [.. OfVolumes(known), Privilege.Of($"volumes.{volume}: not created by Gantry", "external.volumes", volume)] : OfVolumes(known);
+        return isForeign ? [.. InspectVolumes(known), Privilege.Create($"volumes.{volume}: not created by Gantry", "external.volumes", volume)] : InspectVolumes(known);
     }
 
-    private static IEnumerable<Privilege> OfNetworks(IEnumerable<NetworkSpec> networks) =>
-        networks.Where(HostPrivilegeDetector.ReachesOut).Select(n => OfDriver("networks", $"networks.{n.Name}", n.Driver, n.Options));
+    private static IEnumerable<Privilege> InspectNetworks(IEnumerable<NetworkSpec> networks) =>
+        networks.Where(HostPrivilegeDetector.HasHostAccess).Select(n => CreateDriverPrivilege("networks", $"networks.{n.Name}", n.Driver, n.Options));
 
-    private static IEnumerable<Privilege> OfVolumes(IEnumerable<VolumeSpec> volumes) =>
-        volumes.Where(HostPrivilegeDetector.ReachesOut).Select(v => OfDriver("volumes", $"volumes.{v.Name}", v.Driver, v.Options)).Distinct();
+    private static IEnumerable<Privilege> InspectVolumes(IEnumerable<VolumeSpec> volumes) =>
+        volumes.Where(HostPrivilegeDetector.HasHostAccess).Select(v => CreateDriverPrivilege("volumes", $"volumes.{v.Name}", v.Driver, v.Options)).Distinct();
 
-    private static IEnumerable<Privilege> OfContainer(Snapshot state, string service, ContainerSpec container) =>
-        HostPrivilegeDetector.Of(container).Concat(state.Settings.RunAsNonRoot ? OfRoot(state, container) : []).Select(p => p with { Description = $"services.{service}.{p.Description}" });
+    private static IEnumerable<Privilege> InspectContainer(Snapshot state, string service, ContainerSpec container) =>
+        HostPrivilegeDetector.Detect(container).Concat(state.Settings.RunAsNonRoot ? InspectRootUser(state, container) : []).Select(p => p with { Description = $"services.{service}.{p.Description}" });
 
     // Without no-new-privileges, a set-user-ID program of the image makes any user root.
-    private static IEnumerable<Privilege> OfRoot(Snapshot state, ContainerSpec container) =>
+    private static IEnumerable<Privilege> InspectRootUser(Snapshot state, ContainerSpec container) =>
     [
-        .. OfUser(state, "user", container.User),
-        .. container.PreStart.SelectMany(step => OfUser(state, "pre_start.user", step.Process.User)),
-        .. container.PostStart.Where(h => h.User is not null).SelectMany(h => OfUser(state, "post_start.user", h.User)),
-        .. container.PreStop.Where(h => h.User is not null).SelectMany(h => OfUser(state, "pre_stop.user", h.User)),
+        .. InspectUser(state, "user", container.User),
+        .. container.PreStart.SelectMany(step => InspectUser(state, "pre_start.user", step.Process.User)),
+        .. container.PostStart.Where(h => h.User is not null).SelectMany(h => InspectUser(state, "post_start.user", h.User)),
+        .. container.PreStop.Where(h => h.User is not null).SelectMany(h => InspectUser(state, "pre_stop.user", h.User)),
         .. container.SecurityOpt.LastOrDefault(o => o.StartsWith("no-new-privileges", StringComparison.Ordinal)) is "no-new-privileges" or "no-new-privileges:true" or "no-new-privileges=true"
             ? (Privilege[])[]
             : [new Privilege("security_opt: may become root (this cluster requires no-new-privileges)", RootRule)],
     ];
 
-    private static Privilege OfDriver(string section, string field, string driver, IReadOnlyDictionary<string, string> options)
+    private static Privilege CreateDriverPrivilege(string section, string field, string driver, IReadOnlyDictionary<string, string> options)
     {
         List<string> pairs = [.. options.OrderBy(o => o.Key, StringComparer.Ordinal).Select(o => $"{o.Key}={o.Value}")];
-        return Privilege.Of($"{field}: driver {driver}{(pairs.Count > 0 ? $" with {string.Join(", ", pairs)}" : "")}", $"{section}.driver", string.Join(';', [driver, .. pairs]));
+        return Privilege.Create($"{field}: driver {driver}{(pairs.Count > 0 ? $" with {string.Join(", ", pairs)}" : "")}", $"{section}.driver", string.Join(';', [driver, .. pairs]));
     }
 }

@@ -19,7 +19,7 @@ internal static class TaskSlotQueries
     public static IEnumerable<ServiceTask> GetCurrentTasks(Snapshot state, Service service)
     {
         var slots = new SortedDictionary<(int Slot, NodeId Node), ServiceTask>();
-        foreach (var task in state.TasksOf(service.Id))
+        foreach (var task in state.GetTasks(service.Id))
         {
             var slot = GetSlot(task);
             if (!slots.TryGetValue(slot, out var shown) || IsShownBefore(task, shown))
@@ -27,7 +27,7 @@ internal static class TaskSlotQueries
         }
 
         // Several runs of a job may be in progress at the same time.
-        var beside = service.Spec.Mode.IsJob ? state.TasksOf(service.Id).Where(t => t.IsLive && slots[GetSlot(t)].Run != t.Run) : [];
+        var beside = service.Spec.Mode.IsJob ? state.GetTasks(service.Id).Where(t => t.IsLive && slots[GetSlot(t)].Run != t.Run) : [];
         return slots.Values.Where(t => !t.HasEnded || (t.State != TaskState.Shutdown && IsWanted(service, t))).Concat(beside);
     }
 

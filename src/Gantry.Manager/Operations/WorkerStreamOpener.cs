@@ -13,7 +13,7 @@ internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, Cance
 
     /// <param name="make">Creates the request from the stream's id.</param>
     /// <exception cref="WorkerConnectionException">The node's worker cannot be reached.</exception>
-    public Task<Stream> OpenAsync(NodeId node, Func<string, WorkerStreamRequest> make, CancellationToken ct) => open(node, make(ids.NextTask().ToString()), ct);
+    public Task<Stream> OpenAsync(NodeId node, Func<string, WorkerStreamRequest> make, CancellationToken ct) => open(node, make(ids.CreateTaskId().ToString()), ct);
 
     /// <summary>Like <see cref="OpenAsync"/>, for short responses that are read as one text.</summary>
     /// <param name="longest">Maximum length in bytes; the rest is cut off.</param>
@@ -30,7 +30,7 @@ internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, Cance
     /// yet.
     /// </summary>
     /// <returns>Null when there is none.</returns>
-    public static async Task<Node?> FirstReachableAsync(StateStore store, TimeProvider time, CancellationToken ct)
+    public static async Task<Node?> WaitForReachableNodeAsync(StateStore store, TimeProvider time, CancellationToken ct)
     {
         using var patience = new CancellationTokenSource(JoinsWithin, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
@@ -39,9 +39,9 @@ internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, Cance
             while (true)
             {
                 var state = store.Current;
-                if (Reachable(state).FirstOrDefault() is { } node)
+                if (GetReachableNodes(state).FirstOrDefault() is { } node)
                     return node;
-                await store.ChangedAsync(state.Revision, either.Token);
+                await store.WaitForChangeAsync(state.Revision, either.Token);
             }
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
@@ -51,5 +51,5 @@ internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, Cance
     }
 
     /// <summary>Nodes whose worker is connected.</summary>
-    public static IEnumerable<Node> Reachable(Snapshot state) => state.Nodes.Where(n => n.State is NodeState.Ready);
+    public static IEnumerable<Node> GetReachableNodes(Snapshot state) => state.Nodes.Where(n => n.State is NodeState.Ready);
 }

@@ -11,11 +11,11 @@ internal sealed class ChangeSet(ClusterRevision revision, IReadOnlyList<(object?
     public int Count => replaced.Count;
 
     /// <summary>Created on demand: most commits leave the change window without being read.</summary>
-    public IEnumerable<ObjectChange> Changes => replaced.Select(r => ObjectChange.For(r.Old, r.New));
+    public IEnumerable<ObjectChange> Changes => replaced.Select(r => ObjectChange.Create(r.Old, r.New));
 
     public IReadOnlyList<ClusterEvent> Events => events;
 
-    public static ChangeSet Of(ClusterRevision revision, Transaction tx)
+    public static ChangeSet FromTransaction(ClusterRevision revision, Transaction tx)
     {
         var replaced = new List<(object? Old, object? New)>(tx.Writes.Count);
         foreach (var write in tx.Writes)

@@ -20,7 +20,7 @@ internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
     /// <summary>Whether there is nothing to write.</summary>
     public bool IsEmpty => _accepted.Count == 0;
 
-    public bool Takes(Transaction tx) =>
+    public bool CanAccept(Transaction tx) =>
         IsEmpty || (_operations + tx.Operations <= limits.Operations && !(_bytes + tx.Bytes > limits.Bytes));
 
     public void Add(CommitRequest request)
@@ -36,14 +36,14 @@ internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
         _bytes += request.Transaction.Bytes;
     }
 
-    public WriteBatch ToBatch() => new(durable.Revision, Newest, Writes(), Events());
+    public WriteBatch ToBatch() => new(durable.Revision, Newest, CollectWrites(), CollectEvents());
 
-    public List<ChangeSet> ToChangeSets() => [.. _accepted.Select(a => ChangeSet.Of(a.Ahead.Revision, a.Transaction))];
+    public List<ChangeSet> ToChangeSets() => [.. _accepted.Select(a => ChangeSet.FromTransaction(a.Ahead.Revision, a.Transaction))];
 
-    public void Settle()
+    public void Complete()
     {
         foreach (var request in _accepted.Concat(_refused))
-            request.Settle();
+            request.Complete();
     }
 
     public void Fail(Exception reason)
@@ -52,7 +52,7 @@ internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
             request.Fail(reason);
     }
 
-    private List<VersionedWrite> Writes()
+    private List<VersionedWrite> CollectWrites()
     {
         var writes = new List<VersionedWrite>(_operations);
         var positions = _accepted.Count > 1 ? new Dictionary<StoredObjectKey, int>(_operations) : null;
@@ -73,7 +73,7 @@ internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
         }
     }
 
-    private List<EventBatch> Events() =>
+    private List<EventBatch> CollectEvents() =>
     [
         .. from accepted in _accepted
            where accepted.Transaction.Events.Count > 0

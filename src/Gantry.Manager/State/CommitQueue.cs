@@ -51,10 +51,10 @@ internal sealed class CommitQueue(Snapshot durable)
     public ValueTask<bool> WaitAsync() => _requests.Reader.WaitToReadAsync();
 
     /// <summary>Takes as many commits as the backend accepts at once.</summary>
-    public CommitGroup Take(Snapshot durable, CommitSizeLimits limits)
+    public CommitGroup DequeueGroup(Snapshot durable, CommitSizeLimits limits)
     {
         var group = new CommitGroup(durable, limits);
-        while (_requests.Reader.TryPeek(out var next) && group.Takes(next.Transaction) && _requests.Reader.TryRead(out var request))
+        while (_requests.Reader.TryPeek(out var next) && group.CanAccept(next.Transaction) && _requests.Reader.TryRead(out var request))
             group.Add(request);
         return group;
     }

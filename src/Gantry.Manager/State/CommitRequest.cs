@@ -15,7 +15,7 @@ internal sealed class CommitRequest
         Conflict = FindConflict(transaction, ahead);
         Ahead = Conflict is not null ? ahead
             : ReferenceEquals(transaction.Base, ahead) ? transaction.State
-            : Rebased(transaction, ahead);
+            : Rebase(transaction, ahead);
     }
 
     public Transaction Transaction { get; }
@@ -29,7 +29,7 @@ internal sealed class CommitRequest
     public Task<Snapshot> Answer => _answer.Task;
 
     /// <summary>Reports the result: everything up to this commit is durable.</summary>
-    public void Settle()
+    public void Complete()
     {
         if (Conflict is null)
             _answer.SetResult(Ahead);
@@ -51,28 +51,28 @@ internal sealed class CommitRequest
         foreach (var write in tx.Writes)
         {
             if (ahead.Read(write.Key).ModifiedAt != write.Guard)
-                return Changed(write.Key);
-            if (HolderOfClaims(ahead, write) is { } holder && holder != HolderOfClaims(tx.Base, write))
+                return CreateConflictError(write.Key);
+            if (FindClaimHolder(ahead, write) is { } holder && holder != FindClaimHolder(tx.Base, write))
                 return new StoreConflictException(write.Key, $"Conflict: {holder.Key} already uses {holder.Claim}, which {write.Key} needs too.");
         }
 
         foreach (var key in tx.Expectations)
         {
             if (ahead.Read(key).ModifiedAt != tx.Base.Read(key).ModifiedAt)
-                return Changed(key);
+                return CreateConflictError(key);
         }
 
         return null;
 
-        StoreConflictException Changed(StoredObjectKey key) =>
+        StoreConflictException CreateConflictError(StoredObjectKey key) =>
             new(key, $"The {key} was changed by someone else after revision {tx.Base.Revision}.");
     }
 
     // Unique claims need not be keys: two objects that claim the same thing concurrently must conflict too.
-    private static ResourceClaimHolder? HolderOfClaims(Snapshot snapshot, StoreWrite write) =>
-        snapshot.Tables.Claims.FindOther(write.Key, ObjectTypeRegistry.Of(write.Key.Kind).ClaimsOf(write.Value));
+    private static ResourceClaimHolder? FindClaimHolder(Snapshot snapshot, StoreWrite write) =>
+        snapshot.Tables.Claims.FindOther(write.Key, ObjectTypeRegistry.GetDescriptor(write.Key.Kind).GetClaims(write.Value));
 
-    private static Snapshot Rebased(Transaction tx, Snapshot ahead)
+    private static Snapshot Rebase(Transaction tx, Snapshot ahead)
     {
         var revision = ahead.Revision.Next;
         var draft = new StateTablesBuilder(ahead.Tables);

@@ -6,11 +6,11 @@ namespace Gantry.Manager.State;
 internal static class ConflictingPortDetector
 {
     /// <returns>User-facing text, without a full stop; null when there is no conflict.</returns>
-    public static string? ReasonOf(Snapshot state, Service service)
+    public static string? DescribeConflict(Snapshot state, Service service)
     {
         if (service.Spec.Ports.Count == 0 || service.IsStopped || service.IsRemoved)
             return null;
-        var held = from task in state.TasksOf(service.Id)
+        var held = from task in state.GetTasks(service.Id)
                    where task.IsLive
                    let node = task.NodeId is { } id ? state.Find(id) : null
                    where node is not null

@@ -12,13 +12,13 @@ internal static class JobRunQueries
     /// The runs since the service got its current revision, newest first, without those that a schedule skipped. A new
     /// version of a secret does not count: a migration must not run again because a password has changed.
     /// </summary>
-    public static IEnumerable<JobRun> Current(Snapshot state, Service service)
+    public static IEnumerable<JobRun> GetCurrentRuns(Snapshot state, Service service)
     {
         var wasDeployed = false;
-        foreach (var run in state.RunsOf(service.Id).Reverse().Where(r => r.State != JobRunState.Skipped || r.Trigger == JobTrigger.Rollback))
+        foreach (var run in state.GetRuns(service.Id).Reverse().Where(r => r.State != JobRunState.Skipped || r.Trigger == JobTrigger.Rollback))
         {
             // A run that a rollback has skipped no longer counts once a user has asked for it (--run-jobs).
-            if ((run.Revision != service.Revision && !DoesTheSame(state, service, run.Revision)) || (wasDeployed && run.Trigger == JobTrigger.Rollback))
+            if ((run.Revision != service.Revision && !IsEquivalentRevision(state, service, run.Revision)) || (wasDeployed && run.Trigger == JobTrigger.Rollback))
                 yield break;
             wasDeployed |= run.Trigger == JobTrigger.Deploy;
             yield return run;
@@ -29,10 +29,10 @@ internal static class JobRunQueries
     /// The run that decides whether the current revision has done its work: one that succeeded or that a rollback has
     /// skipped, or else the newest. Null while it has not run.
     /// </summary>
-    public static JobRun? Deciding(Snapshot state, Service service)
+    public static JobRun? FindDecidingRun(Snapshot state, Service service)
     {
         JobRun? newest = null;
-        foreach (var run in Current(state, service))
+        foreach (var run in GetCurrentRuns(state, service))
         {
             if (run is { State: JobRunState.Succeeded } or { Trigger: JobTrigger.Rollback })
                 return run;
@@ -44,16 +44,16 @@ internal static class JobRunQueries
 
     /// <summary>Whether the current revision has done its work, or a rollback has skipped it.</summary>
     public static bool IsDone(Snapshot state, Service service) =>
-        Deciding(state, service) is { State: JobRunState.Succeeded } or { Trigger: JobTrigger.Rollback };
+        FindDecidingRun(state, service) is { State: JobRunState.Succeeded } or { Trigger: JobTrigger.Rollback };
 
     /// <returns>The deciding run if it did not succeed and no other will follow; otherwise null.</returns>
     public static JobRun? FindFinalFailure(Snapshot state, Service service) =>
-        Deciding(state, service) is { State: JobRunState.Failed or JobRunState.Cancelled } run && !IsToBeRepeated(service, run) ? run : null;
+        FindDecidingRun(state, service) is { State: JobRunState.Failed or JobRunState.Cancelled } run && !IsToBeRepeated(service, run) ? run : null;
 
-    private static bool DoesTheSame(Snapshot state, Service service, int earlier) =>
+    private static bool IsEquivalentRevision(Snapshot state, Service service, int earlier) =>
         state.FindRevision(service.Id, service.Revision)?.Container is { Secrets.Count: > 0 } now
         && state.FindRevision(service.Id, earlier)?.Container is { } then
-        && CanonicalJson.HashOf(WithoutVersions(then)) == CanonicalJson.HashOf(WithoutVersions(now));
+        && CanonicalJson.ComputeHash(WithoutVersions(then)) == CanonicalJson.ComputeHash(WithoutVersions(now));
 
     private static ContainerSpec WithoutVersions(ContainerSpec container) =>
         container with { Secrets = [.. container.Secrets.Select(s => s with { Version = 0 })] };
@@ -64,15 +64,15 @@ internal static class JobRunQueries
 
     /// <summary>Whether it is the job of a <c>gantry run</c> that has ended, and is only kept for its output.</summary>
     public static bool IsFinishedCommand(Snapshot state, Service service) =>
-        service.OneOffOf is not null && Newest(state, service) is { HasFinished: true };
+        service.OneOffOf is not null && FindLatestRun(state, service) is { HasFinished: true };
 
     /// <summary>The next run of the service, not stored yet.</summary>
-    public static JobRun Next(Snapshot state, Service service, JobTrigger trigger, DateTimeOffset now) =>
-        new(service.Id, (state.RunsOf(service.Id).LastOrDefault()?.Number ?? 0) + 1, service.Stack, service.Name, service.Revision, trigger, JobRunState.Queued, now);
+    public static JobRun CreateNextRun(Snapshot state, Service service, JobTrigger trigger, DateTimeOffset now) =>
+        new(service.Id, (state.GetRuns(service.Id).LastOrDefault()?.Number ?? 0) + 1, service.Stack, service.Name, service.Revision, trigger, JobRunState.Queued, now);
 
     /// <summary>How much later than in its schedule a service runs. The same in every process, so that intervals stay regular.</summary>
-    public static TimeSpan DelayOf(Service service, CronPolicy cron) =>
-        cron.Jitter > TimeSpan.Zero ? TimeSpan.FromSeconds(StableHash.Of(service.FullName) % (ulong)Math.Max(1, cron.Jitter.TotalSeconds)) : TimeSpan.Zero;
+    public static TimeSpan GetJitter(Service service, CronPolicy cron) =>
+        cron.Jitter > TimeSpan.Zero ? TimeSpan.FromSeconds(StableHash.Compute(service.FullName) % (ulong)Math.Max(1, cron.Jitter.TotalSeconds)) : TimeSpan.Zero;
 
-    public static JobRun? Newest(Snapshot state, Service service) => state.RunsOf(service.Id).LastOrDefault(r => r.State != JobRunState.Skipped);
+    public static JobRun? FindLatestRun(Snapshot state, Service service) => state.GetRuns(service.Id).LastOrDefault(r => r.State != JobRunState.Skipped);
 }

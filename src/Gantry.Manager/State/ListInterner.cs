@@ -6,6 +6,6 @@ internal static class ListInterner
     extension<T>(IReadOnlyList<T> now)
     {
         /// <returns>The previous list if both are equal.</returns>
-        public IReadOnlyList<T> Unless(IReadOnlyList<T>? before) => before is not null && now.SequenceEqual(before) ? before : now;
+        public IReadOnlyList<T> ReuseIfEqual(IReadOnlyList<T>? before) => before is not null && now.SequenceEqual(before) ? before : now;
     }
 }

@@ -35,7 +35,7 @@ internal sealed class MonotonicClock : TimeProvider
         _runsSince = _now;
     }
 
-    public static MonotonicClock After(Snapshot state, TimeProvider machine) =>
+    public static MonotonicClock FromSnapshot(Snapshot state, TimeProvider machine) =>
         new(machine, state.Tasks.SelectMany(t => new[] { t.CreatedAt, t.EndedAt ?? t.CreatedAt }).Concat(state.Deployments.Select(d => d.CreatedAt)).Concat(state.JobRuns.Select(r => r.CreatedAt)).DefaultIfEmpty().Max());
 
     /// <summary>Start of the period without clock changes or interruptions. Durations that began earlier are unreliable.</summary>

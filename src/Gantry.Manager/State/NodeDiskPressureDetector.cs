@@ -21,12 +21,12 @@ internal static class NodeDiskPressureDetector
     /// <param name="wasFull">The previous result.</param>
     /// <returns>False when a value is unknown.</returns>
     public static bool IsFull(bool wasFull, long usedBytes, long bytes) =>
-        usedBytes > 0 && bytes > 0 && Share(usedBytes, bytes) >= (wasFull ? FreeAgainShare : FullShare);
+        usedBytes > 0 && bytes > 0 && GetUsedShare(usedBytes, bytes) >= (wasFull ? FreeAgainShare : FullShare);
 
     /// <returns>What is wrong with the node, for display; null when nothing is.</returns>
-    public static string? ProblemOf(Node node) => node is { Problem: null, IsDiskFull: true }
-        ? $"disk {Share(node.Usage.DiskUsedBytes, node.Facts.DiskBytes) * 100:0} % full: it cannot pull new images"
+    public static string? FindProblem(Node node) => node is { Problem: null, IsDiskFull: true }
+        ? $"disk {GetUsedShare(node.Usage.DiskUsedBytes, node.Facts.DiskBytes) * 100:0} % full: it cannot pull new images"
         : node.Problem;
 
-    private static double Share(long usedBytes, long bytes) => (double)usedBytes / bytes;
+    private static double GetUsedShare(long usedBytes, long bytes) => (double)usedBytes / bytes;
 }

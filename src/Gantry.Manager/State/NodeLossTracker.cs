@@ -23,24 +23,24 @@ internal static class NodeLossTracker
     public static bool IsSilent(Node node) => node.State == NodeState.Suspected || node.Problem == HeldBack;
 
     /// <returns>The task's node, if it is not reporting on the task; null when the task has ended.</returns>
-    public static Node? UnheardOn(Snapshot state, ServiceTask task) =>
+    public static Node? FindUnreachableNode(Snapshot state, ServiceTask task) =>
         task is { HasEnded: false, NodeId: { } id } && state.Find(id) is { } node && (IsSilent(node) || node.State is NodeState.Down or NodeState.EngineDown or NodeState.Incompatible)
             ? node
             : null;
 
-    public static Node Down(Node node, DateTimeOffset now) => node with
+    public static Node MarkDown(Node node, DateTimeOffset now) => node with
     {
         State = NodeState.Down,
         StateSince = now,
         Problem = "unreachable: its tasks are replaced on other nodes",
-        Losses = [.. Recent(node, now), now],
+        Losses = [.. GetRecentLosses(node, now), now],
         SettledAt = null,
     };
 
     /// <param name="node">The node in its new state.</param>
-    public static Node Returned(Node node, DateTimeOffset now)
+    public static Node MarkReturned(Node node, DateTimeOffset now)
     {
-        var losses = Recent(node, now);
+        var losses = GetRecentLosses(node, now);
         if (losses.Count < 2)
             return node;
         var settles = now + (FirstProbation * (1 << Math.Min(losses.Count - 2, MostDoublings)));
@@ -53,5 +53,5 @@ internal static class NodeLossTracker
     /// </summary>
     public static bool HasSettled(Node node, DateTimeOffset now) => node.SettledAt <= now || node.SettledAt > now + LongestProbation;
 
-    private static List<DateTimeOffset> Recent(Node node, DateTimeOffset now) => [.. node.Losses.Where(l => now - l < Remembered && l <= now)];
+    private static List<DateTimeOffset> GetRecentLosses(Node node, DateTimeOffset now) => [.. node.Losses.Where(l => now - l < Remembered && l <= now)];
 }

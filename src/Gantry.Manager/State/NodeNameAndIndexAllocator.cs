@@ -6,7 +6,7 @@ internal static class NodeNameAndIndexAllocator
     extension(Snapshot state)
     {
         /// <summary>The hostname, with a number appended if the name is taken.</summary>
-        public string FreeNodeName(string hostname)
+        public string FindFreeNodeName(string hostname)
         {
             var name = hostname;
             for (var number = 2; state.FindNode(name) is not null; number++)
@@ -14,7 +14,7 @@ internal static class NodeNameAndIndexAllocator
             return name;
         }
 
-        public int FreeNodeIndex()
+        public int FindFreeNodeIndex()
         {
             var taken = state.Nodes.Select(n => n.Index).ToHashSet();
             return Enumerable.Range(0, int.MaxValue).First(i => !taken.Contains(i));

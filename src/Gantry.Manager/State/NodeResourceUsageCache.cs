@@ -19,13 +19,13 @@ internal sealed class NodeResourceUsageCache
     public void Put(NodeReport report) => _told[report.NodeId] = report;
 
     /// <returns>Null if the node has not reported since this manager started.</returns>
-    public NodeReport? ReportedBy(NodeId node) => _told.GetValueOrDefault(node);
+    public NodeReport? FindReport(NodeId node) => _told.GetValueOrDefault(node);
 
     /// <returns>The usage last reported by the node, or else the stored one.</returns>
-    public NodeResourceUsage Of(Node node) => _told.TryGetValue(node.Id, out var told) ? told.Usage : node.Usage;
+    public NodeResourceUsage GetUsage(Node node) => _told.TryGetValue(node.Id, out var told) ? told.Usage : node.Usage;
 
     /// <summary>What the node's ingress has answered since it started.</summary>
-    public IReadOnlyList<ServiceIngressTraffic> IngressOn(NodeId node) => _told.TryGetValue(node, out var told) ? told.Ingress : [];
+    public IReadOnlyList<ServiceIngressTraffic> GetIngressTraffic(NodeId node) => _told.TryGetValue(node, out var told) ? told.Ingress : [];
 
-    public IReadOnlyList<TaskCgroupUsage> TasksOn(NodeId node) => _told.TryGetValue(node, out var told) ? told.Tasks : [];
+    public IReadOnlyList<TaskCgroupUsage> GetTaskUsage(NodeId node) => _told.TryGetValue(node, out var told) ? told.Tasks : [];
 }

@@ -14,8 +14,8 @@ internal abstract record ObjectChange
 
     /// <param name="old">Null when it was created.</param>
     /// <param name="new">Null when it was removed.</param>
-    internal static ObjectChange For(object? old, object? @new) =>
-        ObjectTypeRegistry.Of(@new ?? old ?? throw new UnreachableException("A change has neither an old nor a new object.")).ChangeOf(old, @new);
+    internal static ObjectChange Create(object? old, object? @new) =>
+        ObjectTypeRegistry.GetDescriptor(@new ?? old ?? throw new UnreachableException("A change has neither an old nor a new object.")).CreateChange(old, @new);
 
     /// <param name="Old">Null when it was created.</param>
     /// <param name="New">Null when it was removed.</param>

@@ -26,20 +26,20 @@ internal sealed class ResourceUsageRingBuffer(TimeSpan step, TimeSpan reach)
 
     public void Add(DateTimeOffset now, ResourceUsageSample sample)
     {
-        var number = NumberOf(now);
+        var number = GetStepNumber(now);
         if (number != _current)
             Begin(number);
         _sum += sample;
         _count++;
-        Write(SlotOf(number), _sum / _count);
+        Write(GetSlot(number), _sum / _count);
     }
 
     public ResourceUsageHistory Read(DateTimeOffset now, TimeSpan last)
     {
         var points = new List<ResourceUsagePoint>();
-        foreach (var number in StepsOf(now, last))
+        foreach (var number in EnumerateSteps(now, last))
         {
-            if (PointOf(number) is { } point)
+            if (GetPoint(number) is { } point)
                 points.Add(point);
         }
 
@@ -47,11 +47,11 @@ internal sealed class ResourceUsageRingBuffer(TimeSpan step, TimeSpan reach)
     }
 
     /// <returns>One for each step, also for those without data.</returns>
-    public IReadOnlyList<double?> Cpu(DateTimeOffset now, TimeSpan last) => [.. StepsOf(now, last).Select(number => PointOf(number)?.CpuCores)];
+    public IReadOnlyList<double?> ReadCpu(DateTimeOffset now, TimeSpan last) => [.. EnumerateSteps(now, last).Select(number => GetPoint(number)?.CpuCores)];
 
-    private IEnumerable<long> StepsOf(DateTimeOffset now, TimeSpan last)
+    private IEnumerable<long> EnumerateSteps(DateTimeOffset now, TimeSpan last)
     {
-        var newest = NumberOf(now);
+        var newest = GetStepNumber(now);
         for (var number = newest - Math.Min(Steps, (int)Math.Ceiling(last / step)) + 1; number <= newest; number++)
             yield return number;
     }
@@ -62,43 +62,43 @@ internal sealed class ResourceUsageRingBuffer(TimeSpan step, TimeSpan reach)
         if (number < _current || number - _current >= Steps)
             Array.Clear(_means);
         for (var skipped = Math.Max(_current, number - Steps) + 1; skipped <= number; skipped++)
-            SlotOf(skipped).Clear();
+            GetSlot(skipped).Clear();
         (_current, _sum, _count) = (number, default, 0);
     }
 
     /// <returns>Null for a step without data.</returns>
-    private ResourceUsagePoint? PointOf(long number)
+    private ResourceUsagePoint? GetPoint(long number)
     {
         if (number > _current || number <= _current - Steps)
             return null;
-        var slot = SlotOf(number);
+        var slot = GetSlot(number);
         return slot[0] == 0
             ? null
             : new ResourceUsagePoint(
                 DateTimeOffset.UnixEpoch + (step * number),
-                Math.Round(Unpacked(slot[0]) * CoresPerUnit, 4),
-                (long)Unpacked(slot[1]),
-                Unpacked(slot[2]),
-                Unpacked(slot[3]),
-                Unpacked(slot[4]),
-                Unpacked(slot[5]));
+                Math.Round(Unpack(slot[0]) * CoresPerUnit, 4),
+                (long)Unpack(slot[1]),
+                Unpack(slot[2]),
+                Unpack(slot[3]),
+                Unpack(slot[4]),
+                Unpack(slot[5]));
     }
 
     private static void Write(Span<ushort> slot, ResourceUsageSample mean)
     {
-        slot[0] = Packed(mean.CpuCores / CoresPerUnit);
-        slot[1] = Packed(mean.MemoryBytes);
-        slot[2] = Packed(mean.Received);
-        slot[3] = Packed(mean.Sent);
-        slot[4] = Packed(mean.Read);
-        slot[5] = Packed(mean.Written);
+        slot[0] = Pack(mean.CpuCores / CoresPerUnit);
+        slot[1] = Pack(mean.MemoryBytes);
+        slot[2] = Pack(mean.Received);
+        slot[3] = Pack(mean.Sent);
+        slot[4] = Pack(mean.Read);
+        slot[5] = Pack(mean.Written);
     }
 
-    private Span<ushort> SlotOf(long number) => _means.AsSpan((int)(number % Steps) * Measures, Measures);
+    private Span<ushort> GetSlot(long number) => _means.AsSpan((int)(number % Steps) * Measures, Measures);
 
-    private long NumberOf(DateTimeOffset now) => (now - DateTimeOffset.UnixEpoch).Ticks / step.Ticks;
+    private long GetStepNumber(DateTimeOffset now) => (now - DateTimeOffset.UnixEpoch).Ticks / step.Ticks;
 
-    private static ushort Packed(double amount) => (ushort)Math.Min(ushort.MaxValue, 1 + Math.Round(Math.Log2(1 + Math.Max(0, amount)) * UnitsPerDoubling));
+    private static ushort Pack(double amount) => (ushort)Math.Min(ushort.MaxValue, 1 + Math.Round(Math.Log2(1 + Math.Max(0, amount)) * UnitsPerDoubling));
 
-    private static double Unpacked(ushort packed) => Math.Round(Math.Pow(2, (packed - 1) / UnitsPerDoubling) - 1);
+    private static double Unpack(ushort packed) => Math.Round(Math.Pow(2, (packed - 1) / UnitsPerDoubling) - 1);
 }

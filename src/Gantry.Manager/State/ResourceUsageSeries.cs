@@ -35,5 +35,5 @@ internal sealed class ResourceUsageSeries
         (_rings.FirstOrDefault(r => r.Reach >= last) ?? _rings[^1]).Read(now, last);
 
     /// <summary>Cores in use in each five minutes, oldest first; null for those without data.</summary>
-    public IReadOnlyList<double?> CpuLastHour(DateTimeOffset now) => _rings[^1].Cpu(now, TimeSpan.FromHours(1));
+    public IReadOnlyList<double?> GetCpuLastHour(DateTimeOffset now) => _rings[^1].ReadCpu(now, TimeSpan.FromHours(1));
 }

@@ -29,45 +29,45 @@ internal sealed class ResourceUsageSeriesStore
             ResourceUsageSample? cluster = null;
             foreach (var node in state.Nodes)
             {
-                if (node.State is not (NodeState.Ready or NodeState.EngineDown) || usages.ReportedBy(node.Id) is not { } report)
+                if (node.State is not (NodeState.Ready or NodeState.EngineDown) || usages.FindReport(node.Id) is not { } report)
                     continue;
-                var sample = ResourceUsageSample.Of(report.Usage.CpuShare * node.Facts.Cpus, report.Usage.MemoryUsedBytes, report.Usage.Io);
+                var sample = ResourceUsageSample.Create(report.Usage.CpuShare * node.Facts.Cpus, report.Usage.MemoryUsedBytes, report.Usage.Io);
                 cluster = (cluster ?? default) + sample;
-                SeriesOf(_nodes, node.Id).Add(now, sample);
+                GetOrAddSeries(_nodes, node.Id).Add(now, sample);
                 foreach (var load in report.Tasks)
                 {
                     if (state.Find(load.Id) is { HasEnded: false } task && task.NodeId == node.Id)
-                        services[task.ServiceId] = services.GetValueOrDefault(task.ServiceId) + ResourceUsageSample.Of(load.CpuShare, load.MemoryBytes, load.Io);
+                        services[task.ServiceId] = services.GetValueOrDefault(task.ServiceId) + ResourceUsageSample.Create(load.CpuShare, load.MemoryBytes, load.Io);
                 }
             }
 
             if (cluster is { } sum)
                 _cluster.Add(now, sum);
             foreach (var (service, sample) in services)
-                SeriesOf(_services, service).Add(now, sample);
+                GetOrAddSeries(_services, service).Add(now, sample);
             Forget(_nodes, id => state.Find(id) is null);
             Forget(_services, id => state.Find(id) is null);
         }
     }
 
     /// <param name="last">How far back, at most <see cref="ResourceUsageSeries.Longest"/>.</param>
-    public ResourceUsageHistory OfCluster(TimeSpan last)
+    public ResourceUsageHistory GetClusterHistory(TimeSpan last)
     {
         lock (_lock)
             return _cluster.Read(_recordedAt, last);
     }
 
-    public ResourceUsageHistory Of(NodeId node, TimeSpan last) => Read(_nodes, node, series => series.Read(_recordedAt, last));
+    public ResourceUsageHistory GetHistory(NodeId node, TimeSpan last) => Read(_nodes, node, series => series.Read(_recordedAt, last));
 
-    public ResourceUsageHistory Of(ServiceId service, TimeSpan last) => Read(_services, service, series => series.Read(_recordedAt, last));
+    public ResourceUsageHistory GetHistory(ServiceId service, TimeSpan last) => Read(_services, service, series => series.Read(_recordedAt, last));
 
     /// <returns>Null if no task of the service runs.</returns>
-    public ResourceUsagePoint? Latest(ServiceId service) => Of(service, ResourceUsageSeries.SampleEvery).Points is [.., var latest] ? latest : null;
+    public ResourceUsagePoint? GetLatest(ServiceId service) => GetHistory(service, ResourceUsageSeries.SampleEvery).Points is [.., var latest] ? latest : null;
 
     /// <summary>Cores in use in each five minutes of the last hour, oldest first; null for those without data.</summary>
-    public IReadOnlyList<double?> CpuLastHour(NodeId node) => Read(_nodes, node, series => series.CpuLastHour(_recordedAt));
+    public IReadOnlyList<double?> GetCpuLastHour(NodeId node) => Read(_nodes, node, series => series.GetCpuLastHour(_recordedAt));
 
-    public IReadOnlyList<double?> CpuLastHour(ServiceId service) => Read(_services, service, series => series.CpuLastHour(_recordedAt));
+    public IReadOnlyList<double?> GetCpuLastHour(ServiceId service) => Read(_services, service, series => series.GetCpuLastHour(_recordedAt));
 
     private TResult Read<TId, TResult>(Dictionary<TId, ResourceUsageSeries> all, TId id, Func<ResourceUsageSeries, TResult> read)
         where TId : notnull
@@ -76,7 +76,7 @@ internal sealed class ResourceUsageSeriesStore
             return read(all.GetValueOrDefault(id) ?? ResourceUsageSeries.Empty);
     }
 
-    private static ResourceUsageSeries SeriesOf<TId>(Dictionary<TId, ResourceUsageSeries> all, TId id)
+    private static ResourceUsageSeries GetOrAddSeries<TId>(Dictionary<TId, ResourceUsageSeries> all, TId id)
         where TId : notnull
     {
         if (!all.TryGetValue(id, out var series))
@@ -97,7 +97,7 @@ internal sealed class ResourceUsageSeriesStore
 internal readonly record struct ResourceUsageSample(double CpuCores, double MemoryBytes, double Received, double Sent, double Read, double Written)
 {
     /// <param name="io">Null counts as none.</param>
-    public static ResourceUsageSample Of(double cpuCores, long memoryBytes, IoRates? io) => new(
+    public static ResourceUsageSample Create(double cpuCores, long memoryBytes, IoRates? io) => new(
         cpuCores, memoryBytes, io?.ReceivedBytesPerSecond ?? 0, io?.SentBytesPerSecond ?? 0, io?.ReadBytesPerSecond ?? 0, io?.WrittenBytesPerSecond ?? 0);
 
     public static ResourceUsageSample operator +(ResourceUsageSample a, ResourceUsageSample b) => new(

@@ -15,8 +15,8 @@ internal static class ServiceRevisionExtensions
         public Service PutRevised(Service service, DateTimeOffset now)
         {
             var container = service.Container;
-            var hash = CanonicalJson.HashOf(container);
-            var revisions = tx.State.RevisionsOf(service.Id).ToList();
+            var hash = CanonicalJson.ComputeHash(container);
+            var revisions = tx.State.GetRevisions(service.Id).ToList();
             if (revisions.LastOrDefault(r => r.Hash == hash) is { } known)
             {
                 service = service with { Revision = known.Number };

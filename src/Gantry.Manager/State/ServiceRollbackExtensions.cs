@@ -15,10 +15,10 @@ internal static class ServiceRollbackExtensions
         /// The revision from before the current update, or else the last one other than the current one, that had a task
         /// that worked. Null: there is none.
         /// </summary>
-        public ServiceRevision? LastWorking(Service service)
+        public ServiceRevision? FindLastWorkingRevision(Service service)
         {
             var isToRunOn = service.Spec.Restart.Condition == RestartCondition.Any;
-            var worked = tx.State.TasksOf(service.Id)
+            var worked = tx.State.GetTasks(service.Id)
                 .Where(t => t.Revision != service.Revision && t.HasWorked && !(t.HasCompleted && isToRunOn && t.EndedAt - t.InServiceSince < TaskStabilityCheck.StableFor))
                 .MaxBy(t => (t.Revision == service.Rollout?.FromRevision, t.CreatedAt));
             return worked is null ? null : tx.State.FindRevision(service.Id, worked.Revision);
@@ -30,7 +30,7 @@ internal static class ServiceRollbackExtensions
             RolloutAction.Pause => !rollout.IsPaused && !service.IsRollingBack,
             RolloutAction.Resume => rollout.IsPaused,
             RolloutAction.Promote => rollout.StepReachedAt is not null && rollout.StepsDone < service.Release.Steps.Count,
-            RolloutAction.Abort => !service.IsRollingBack && tx.LastWorking(service) is not null,
+            RolloutAction.Abort => !service.IsRollingBack && tx.FindLastWorkingRevision(service) is not null,
             RolloutAction.Unrecognized or _ => false,
         };
 

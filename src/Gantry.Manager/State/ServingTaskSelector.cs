@@ -15,11 +15,11 @@ internal static class ServingTaskSelector
     /// <param name="onlyRevision">The service's <see cref="Service.ServingRevision"/>.</param>
     public static List<ServiceTask> Select(Snapshot state, ServiceId service, int? onlyRevision)
     {
-        var tasks = state.TasksOf(service).Where(t => FindNode(state, t) is { HasUnseenTasks: false }).ToList();
-        var confirmed = ServiceTask.Serving(tasks.Where(t => IsConfirmed(state, t)), onlyRevision);
+        var tasks = state.GetTasks(service).Where(t => FindNode(state, t) is { HasUnseenTasks: false }).ToList();
+        var confirmed = ServiceTask.FilterServing(tasks.Where(t => IsConfirmed(state, t)), onlyRevision);
         return confirmed.Count > 0
             ? confirmed
-            : tasks.FindAll(t => IsWanted(state, t) && (t with { LostAt = null }).Serves(onlyRevision));
+            : tasks.FindAll(t => IsWanted(state, t) && (t with { LostAt = null }).IsServing(onlyRevision));
     }
 
     /// <summary>Whether the node has missed its heartbeats, so that the state of its tasks may be out of date.</summary>
@@ -34,7 +34,7 @@ internal static class ServingTaskSelector
     /// </summary>
     public static bool IsWanted(Snapshot state, ServiceTask task) =>
         task is { Desired: <= DesiredTaskState.Running, HasEnded: false }
-        && !(task.IsLost && state.TasksOf(task.ServiceId).Any(t => t.Slot == task.Slot && t is { IsLive: true, State: >= TaskState.Starting }));
+        && !(task.IsLost && state.GetTasks(task.ServiceId).Any(t => t.Slot == task.Slot && t is { IsLive: true, State: >= TaskState.Starting }));
 
     private static Node? FindNode(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id) : null;
 }

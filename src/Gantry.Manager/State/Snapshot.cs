@@ -76,7 +76,7 @@ internal sealed class Snapshot
 
     /// <summary>The objects of all kinds that have an encrypted value.</summary>
     public IEnumerable<IEncryptedObject> EncryptedObjects => ObjectTypeRegistry.FindAll<IEncryptedObject>()
-        .SelectMany(kind => kind.TableIn(Tables).Rows, (_, row) => (IEncryptedObject)row.Value!)
+        .SelectMany(kind => kind.GetTable(Tables).Rows, (_, row) => (IEncryptedObject)row.Value!)
         .Where(stored => stored.Ciphertext.Length > 0);
 
     internal StateTables Tables { get; }
@@ -85,7 +85,7 @@ internal sealed class Snapshot
 
     public StackRevision? FindStackRevision(string stack, int number) => Tables.StackRevisions.Find(stack, number);
 
-    public IEnumerable<StackRevision> RevisionsOf(string stack) => Tables.StackRevisions.Of(stack);
+    public IEnumerable<StackRevision> GetRevisions(string stack) => Tables.StackRevisions.GetByOwner(stack);
 
     public Service? Find(ServiceId id) => Tables.Services.Find(id.Value);
 
@@ -94,32 +94,32 @@ internal sealed class Snapshot
     /// <summary>Services with a task that needs a node, by stack and name.</summary>
     public IEnumerable<Service> WaitingServices => Tables.TaskIndex.Waiting.Select(Find).OfType<Service>();
 
-    public IEnumerable<Service> ServicesOf(string stack) => Tables.ServicesByStack.Of(stack);
+    public IEnumerable<Service> GetServices(string stack) => Tables.ServicesByStack.GetGroup(stack);
 
     public ServiceRevision? FindRevision(ServiceId id, int number) => Tables.ServiceRevisions.Find(id.Value, number);
 
-    public IEnumerable<ServiceRevision> RevisionsOf(ServiceId id) => Tables.ServiceRevisions.Of(id.Value);
+    public IEnumerable<ServiceRevision> GetRevisions(ServiceId id) => Tables.ServiceRevisions.GetByOwner(id.Value);
 
     public ServiceTask? Find(TaskId id) => Tables.Tasks.Find(id.Value);
 
-    public IEnumerable<ServiceTask> TasksOf(ServiceId id) => Tables.TaskIndex.Of(id);
+    public IEnumerable<ServiceTask> GetTasks(ServiceId id) => Tables.TaskIndex.GetByService(id);
 
-    public IEnumerable<ServiceTask> TasksOn(NodeId id) => Tables.TaskIndex.On(id);
+    public IEnumerable<ServiceTask> GetTasksOnNode(NodeId id) => Tables.TaskIndex.GetByNode(id);
 
     /// <summary>Returns a different object whenever any task of the service has changed: compare by reference.</summary>
-    public object? MarkOf(ServiceId id) => Tables.TaskIndex.MarkOf(id);
+    public object? GetTasksChangeToken(ServiceId id) => Tables.TaskIndex.GetChangeToken(id);
 
-    /// <summary>Like <see cref="MarkOf"/>, for the tasks on a node.</summary>
-    public object? MarkOn(NodeId id) => Tables.TaskIndex.MarkOn(id);
+    /// <summary>Like <see cref="GetTasksChangeToken"/>, for the tasks on a node.</summary>
+    public object? GetNodeChangeToken(NodeId id) => Tables.TaskIndex.GetNodeChangeToken(id);
 
     /// <summary>The sum of the reservations of tasks that hold resources on the node.</summary>
-    public ComputeResources HeldOn(NodeId id) => Tables.TaskIndex.HeldOn(id);
+    public ComputeResources GetReservedResources(NodeId id) => Tables.TaskIndex.GetReservedResources(id);
 
     /// <summary>The number of tasks that hold resources on the node, including those that reserve nothing.</summary>
-    public int HoldingOn(NodeId id) => Tables.TaskIndex.HoldingOn(id);
+    public int CountReservingTasks(NodeId id) => Tables.TaskIndex.CountReservingTasks(id);
 
     /// <summary>The runs of a job, oldest first.</summary>
-    public IEnumerable<JobRun> RunsOf(ServiceId id) => Tables.JobRuns.Of(id.Value);
+    public IEnumerable<JobRun> GetRuns(ServiceId id) => Tables.JobRuns.GetByOwner(id.Value);
 
     public JobRun? FindRun(ServiceId id, int number) => Tables.JobRuns.Find(id.Value, number);
 
@@ -129,16 +129,16 @@ internal sealed class Snapshot
 
     public Network? FindNetwork(string name) => Tables.Networks.Find(name);
 
-    public IEnumerable<Network> NetworksOf(string stack) => Tables.NetworksByStack.Of(stack);
+    public IEnumerable<Network> GetNetworks(string stack) => Tables.NetworksByStack.GetGroup(stack);
 
     public Volume? FindVolume(string name) => Tables.Volumes.Find(name);
 
-    public IEnumerable<Volume> VolumesOf(string stack) => Tables.VolumesByStack.Of(stack);
+    public IEnumerable<Volume> GetVolumes(string stack) => Tables.VolumesByStack.GetGroup(stack);
 
     public Deployment? Find(DeploymentId id) => Tables.Deployments.Find(id.Value);
 
     /// <summary>Oldest first.</summary>
-    public IEnumerable<Deployment> DeploymentsOf(string stack) => Tables.DeploymentsByStack.Of(stack);
+    public IEnumerable<Deployment> GetDeployments(string stack) => Tables.DeploymentsByStack.GetGroup(stack);
 
     /// <summary>Returns all objects of a kind that is registered with <c>DescribeNamed</c>, ordered by name.</summary>
     public IEnumerable<T> GetAll<T>()
@@ -159,14 +159,14 @@ internal sealed class Snapshot
     public Credential? Find(CredentialId id) => Tables.Credentials.Find(id.Value);
 
     /// <returns>The newest version; null when there is none.</returns>
-    public StoredSecretVersion? FindSecret(SecretKind kind, string name) => VersionsOf(kind, name).LastOrDefault();
+    public StoredSecretVersion? FindSecret(SecretKind kind, string name) => GetSecretVersions(kind, name).LastOrDefault();
 
-    public StoredSecretVersion? FindSecret(SecretKind kind, string name, int version) => Tables.Secrets.Find(StoredObjectKey.OwnerOf(kind, name), version);
+    public StoredSecretVersion? FindSecret(SecretKind kind, string name, int version) => Tables.Secrets.Find(StoredObjectKey.GetSecretOwner(kind, name), version);
 
     /// <summary>Oldest first.</summary>
-    public IEnumerable<StoredSecretVersion> VersionsOf(SecretKind kind, string name) => Tables.Secrets.Of(StoredObjectKey.OwnerOf(kind, name));
+    public IEnumerable<StoredSecretVersion> GetSecretVersions(SecretKind kind, string name) => Tables.Secrets.GetByOwner(StoredObjectKey.GetSecretOwner(kind, name));
 
-    public ImageInventory? ImagesOn(NodeId id) => Tables.Images.Find(id.Value);
+    public ImageInventory? FindImageInventory(NodeId id) => Tables.Images.Find(id.Value);
 
     public JoinToken? Find(JoinTokenId id) => Tables.JoinTokens.Find(id.Value);
 
@@ -174,11 +174,11 @@ internal sealed class Snapshot
     public ResourceClaimHolder? FindClaim(StoredObjectKey claimant, IReadOnlyList<ExclusiveResourceClaim> claims) => Tables.Claims.FindOther(claimant, claims);
 
     /// <summary>The revision that last changed the object, for If-Match. Null when there is no such object.</summary>
-    public ClusterRevision? ModifiedAt(StoredObjectKey key)
+    public ClusterRevision? GetModifiedRevision(StoredObjectKey key)
     {
         var row = Read(key);
         return row.Value is null ? null : Revision with { Number = row.ModifiedAt };
     }
 
-    internal VersionedValue<object> Read(in StoredObjectKey key) => Tables.Of(key.Kind).Read(key);
+    internal VersionedValue<object> Read(in StoredObjectKey key) => Tables.GetTable(key.Kind).Read(key);
 }

@@ -23,7 +23,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     private readonly SemaphoreSlim _updateLock = new(1);
     private readonly Task _loop;
     private Snapshot _current;
-    private TaskCompletionSource _changed = NewSignal();
+    private TaskCompletionSource _changed = CreateSignal();
     private long _illegalMoves;
     private volatile bool _isClosed;
 
@@ -47,7 +47,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// <summary>Opens the store and takes ownership of the backend: it is disposed with the store, or when opening fails.</summary>
     /// <exception cref="StoreOpenException">Damaged, newer, foreign or in use; nothing was changed.</exception>
     public static Task<StateStore> OpenAsync(IStateBackend backend, TimeProvider time, ILogger<StateStore> log, CancellationToken ct) =>
-        OpenAsync(backend, IdGenerator.Secure(), time, log, ct);
+        OpenAsync(backend, IdGenerator.CreateSecure(), time, log, ct);
 
     public static async Task<StateStore> OpenAsync(
         IStateBackend backend, IdGenerator ids, TimeProvider time, ILogger<StateStore> log, CancellationToken ct)
@@ -56,8 +56,8 @@ internal sealed partial class StateStore : IAsyncDisposable
         {
             var stored = await backend.LoadAsync(ct);
             var store = new StateStore(backend, Restore(stored), time, log);
-            if (store.Current.ModifiedAt(StoredObjectKey.Settings) is null)
-                await store.BeginClusterAsync(ids.NextCluster(), ct);
+            if (store.Current.GetModifiedRevision(StoredObjectKey.Settings) is null)
+                await store.BeginClusterAsync(ids.CreateClusterId(), ct);
             store.LogOpened(store.Current.Revision, stored.Objects.Count);
             return store;
         }
@@ -86,11 +86,11 @@ internal sealed partial class StateStore : IAsyncDisposable
     {
         tx.Seal();
         if (tx.IsEmpty)
-            return Committed(tx, Current);
+            return RecordCommit(tx, Current);
 
         ThrowIfTooLarge(tx);
         ct.ThrowIfCancellationRequested();
-        return Committed(tx, await _commits.Add(tx).Answer);
+        return RecordCommit(tx, await _commits.Add(tx).Answer);
     }
 
     /// <summary>
@@ -126,7 +126,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         ct);
 
     /// <summary>Completes when there is a newer revision. Only a hint: read <see cref="Current"/> for the actual state.</summary>
-    public async Task ChangedAsync(ClusterRevision after, CancellationToken ct)
+    public async Task WaitForChangeAsync(ClusterRevision after, CancellationToken ct)
     {
         while (!_isClosed)
         {
@@ -139,15 +139,15 @@ internal sealed partial class StateStore : IAsyncDisposable
         }
     }
 
-    /// <summary>Like <see cref="ChangedAsync"/>, with a timeout.</summary>
+    /// <summary>Like <see cref="WaitForChangeAsync"/>, with a timeout.</summary>
     /// <returns>False when the time has passed without a change.</returns>
-    public async Task<bool> ChangedWithinAsync(ClusterRevision after, TimeSpan patience, TimeProvider time, CancellationToken ct)
+    public async Task<bool> TryWaitForChangeAsync(ClusterRevision after, TimeSpan patience, TimeProvider time, CancellationToken ct)
     {
         using var silence = new CancellationTokenSource(patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, silence.Token);
         try
         {
-            await ChangedAsync(after, either.Token);
+            await WaitForChangeAsync(after, either.Token);
             return true;
         }
         catch (OperationCanceledException) when (silence.IsCancellationRequested && !ct.IsCancellationRequested)
@@ -158,7 +158,7 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>Returns the changes after a revision, without waiting.</summary>
     /// <exception cref="RevisionCompactedException">The revision is too old or foreign.</exception>
-    public IReadOnlyList<ChangeSet> ChangesAfter(ClusterRevision after) => [.. _window.After(after, Current.Revision)];
+    public IReadOnlyList<ChangeSet> GetChangesAfter(ClusterRevision after) => [.. _window.GetChangesAfter(after, Current.Revision)];
 
     /// <summary>Every change after a revision, in order, without gaps, as long as the store is open.</summary>
     /// <exception cref="RevisionCompactedException">The revision is too old or foreign, or the watcher too slow.</exception>
@@ -166,13 +166,13 @@ internal sealed partial class StateStore : IAsyncDisposable
     {
         while (!_isClosed)
         {
-            foreach (var set in _window.After(after, Current.Revision))
+            foreach (var set in _window.GetChangesAfter(after, Current.Revision))
             {
                 yield return set;
                 after = set.Revision;
             }
 
-            await ChangedAsync(after, ct);
+            await WaitForChangeAsync(after, ct);
         }
     }
 
@@ -185,7 +185,7 @@ internal sealed partial class StateStore : IAsyncDisposable
             from batch in batches
             where batch.Revision > query.After.Number
             from happened in batch.Events
-            where query.Takes(happened)
+            where query.Matches(happened)
             select new StoredEvent(new ClusterRevision(epoch, batch.Revision), happened);
         return [.. query.Newest ? events.TakeLast(query.Limit) : events.Take(query.Limit)];
     }
@@ -214,8 +214,8 @@ internal sealed partial class StateStore : IAsyncDisposable
         {
             try
             {
-                var entity = ObjectTypeRegistry.Of(row.Kind).Read(row.Bytes);
-                draft.Set(StoredObjectKey.OfObject(entity), null, entity, row.ModifiedAt);
+                var entity = ObjectTypeRegistry.GetDescriptor(row.Kind).Read(row.Bytes);
+                draft.Set(StoredObjectKey.FromObject(entity), null, entity, row.ModifiedAt);
             }
             catch (JsonException unreadable)
             {
@@ -227,7 +227,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         return new Snapshot(stored.Revision, draft.Freeze());
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private async Task BeginClusterAsync(ClusterId id, CancellationToken ct)
     {
@@ -281,7 +281,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         }
     }
 
-    private Snapshot Committed(Transaction tx, Snapshot state)
+    private Snapshot RecordCommit(Transaction tx, Snapshot state)
     {
         Interlocked.Add(ref _illegalMoves, tx.RefusedMoves);
         return state;
@@ -292,7 +292,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     private async Task CommitAllAsync()
     {
         while (await _commits.WaitAsync())
-            await CommitAsync(_commits.Take(_current, _backend.Limits));
+            await CommitAsync(_commits.DequeueGroup(_current, _backend.Limits));
     }
 
     private async Task CommitAsync(CommitGroup group)
@@ -301,13 +301,13 @@ internal sealed partial class StateStore : IAsyncDisposable
         {
             if (!group.IsEmpty)
             {
-                Failpoint.Pass("store.before-commit");
+                Failpoint.Hit("store.before-commit");
                 await _backend.CommitAsync(group.ToBatch());
-                Failpoint.Pass("store.after-commit");
+                Failpoint.Hit("store.after-commit");
                 Publish(group);
             }
 
-            group.Settle();
+            group.Complete();
         }
         catch (Exception reason)
         {
@@ -322,7 +322,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         foreach (var set in group.ToChangeSets())
             _window.Add(set);
         Volatile.Write(ref _current, group.Newest);
-        Interlocked.Exchange(ref _changed, NewSignal()).SetResult();
+        Interlocked.Exchange(ref _changed, CreateSignal()).SetResult();
     }
 
     [LoggerMessage(LogLevel.Information, "Opened the database at revision {Revision} with {Count} objects")]

@@ -16,7 +16,7 @@ internal readonly record struct StoredObjectKey
         Number = number;
     }
 
-    public static StoredObjectKey Settings { get; } = Named(StoredObjectKind.Settings, "cluster");
+    public static StoredObjectKey Settings { get; } = FromName(StoredObjectKind.Settings, "cluster");
 
     public StoredObjectKind Kind { get; }
 
@@ -38,50 +38,50 @@ internal readonly record struct StoredObjectKey
         }
     }
 
-    public static StoredObjectKey OfStack(string name) => Named(StoredObjectKind.Stack, name);
+    public static StoredObjectKey FromStack(string name) => FromName(StoredObjectKind.Stack, name);
 
-    public static StoredObjectKey OfStackRevision(string stack, int number) => Named(StoredObjectKind.StackRevision, stack, number);
+    public static StoredObjectKey FromStackRevision(string stack, int number) => FromName(StoredObjectKind.StackRevision, stack, number);
 
-    public static StoredObjectKey Of(ServiceId id) => new(StoredObjectKind.Service, "", id.Value, 0);
+    public static StoredObjectKey FromId(ServiceId id) => new(StoredObjectKind.Service, "", id.Value, 0);
 
-    public static StoredObjectKey OfRevision(ServiceId id, int number) => new(StoredObjectKind.ServiceRevision, "", id.Value, number);
+    public static StoredObjectKey FromRevision(ServiceId id, int number) => new(StoredObjectKind.ServiceRevision, "", id.Value, number);
 
-    public static StoredObjectKey Of(TaskId id) => new(StoredObjectKind.Task, "", id.Value, 0);
+    public static StoredObjectKey FromId(TaskId id) => new(StoredObjectKind.Task, "", id.Value, 0);
 
-    public static StoredObjectKey Of(NodeId id) => new(StoredObjectKind.Node, "", id.Value, 0);
+    public static StoredObjectKey FromId(NodeId id) => new(StoredObjectKind.Node, "", id.Value, 0);
 
-    public static StoredObjectKey Of(JoinTokenId id) => new(StoredObjectKind.JoinToken, "", id.Value, 0);
+    public static StoredObjectKey FromId(JoinTokenId id) => new(StoredObjectKind.JoinToken, "", id.Value, 0);
 
-    public static StoredObjectKey Of(DeploymentId id) => new(StoredObjectKind.Deployment, "", id.Value, 0);
+    public static StoredObjectKey FromId(DeploymentId id) => new(StoredObjectKind.Deployment, "", id.Value, 0);
 
-    public static StoredObjectKey OfNetwork(string name) => Named(StoredObjectKind.Network, name);
+    public static StoredObjectKey FromNetwork(string name) => FromName(StoredObjectKind.Network, name);
 
-    public static StoredObjectKey OfVolume(string name) => Named(StoredObjectKind.Volume, name);
+    public static StoredObjectKey FromVolume(string name) => FromName(StoredObjectKind.Volume, name);
 
     /// <summary>The key of a node's inventory of images.</summary>
-    public static StoredObjectKey OfImages(NodeId id) => new(StoredObjectKind.ImageInventory, "", id.Value, 0);
+    public static StoredObjectKey FromImages(NodeId id) => new(StoredObjectKind.ImageInventory, "", id.Value, 0);
 
-    public static StoredObjectKey OfSecret(SecretKind kind, string name, int version) => Named(StoredObjectKind.Secret, OwnerOf(kind, name), version);
+    public static StoredObjectKey FromSecret(SecretKind kind, string name, int version) => FromName(StoredObjectKind.Secret, GetSecretOwner(kind, name), version);
 
     /// <summary>The part of a secret's or config's key that all its versions share.</summary>
-    public static string OwnerOf(SecretKind kind, string name) => $"{kind}/{name}";
+    public static string GetSecretOwner(SecretKind kind, string name) => $"{kind}/{name}";
 
-    public static StoredObjectKey OfRun(ServiceId id, int number) => new(StoredObjectKind.JobRun, "", id.Value, number);
+    public static StoredObjectKey FromRun(ServiceId id, int number) => new(StoredObjectKind.JobRun, "", id.Value, number);
 
-    public static StoredObjectKey OfRegistry(string host) => Named(StoredObjectKind.Registry, host);
+    public static StoredObjectKey FromRegistry(string host) => FromName(StoredObjectKind.Registry, host);
 
-    public static StoredObjectKey OfCertificate(string name) => Named(StoredObjectKind.Certificate, name);
+    public static StoredObjectKey FromCertificate(string name) => FromName(StoredObjectKind.Certificate, name);
 
-    public static StoredObjectKey OfUser(string name) => Named(StoredObjectKind.User, name);
+    public static StoredObjectKey FromUser(string name) => FromName(StoredObjectKind.User, name);
 
-    public static StoredObjectKey OfUserGroup(string name) => Named(StoredObjectKind.UserGroup, name);
+    public static StoredObjectKey FromUserGroup(string name) => FromName(StoredObjectKind.UserGroup, name);
 
-    public static StoredObjectKey Of(CredentialId id) => new(StoredObjectKind.Credential, "", id.Value, 0);
+    public static StoredObjectKey FromId(CredentialId id) => new(StoredObjectKind.Credential, "", id.Value, 0);
 
     /// <param name="after">The revision number after which the seal begins. Padded, so that seals are ordered as text.</param>
-    public static StoredObjectKey OfEventSeal(long after) => Named(StoredObjectKind.EventSeal, after.ToString("D19", CultureInfo.InvariantCulture));
+    public static StoredObjectKey FromEventSeal(long after) => FromName(StoredObjectKind.EventSeal, after.ToString("D19", CultureInfo.InvariantCulture));
 
-    public static StoredObjectKey OfObject(object entity) => ObjectTypeRegistry.Of(entity).KeyOf(entity);
+    public static StoredObjectKey FromObject(object entity) => ObjectTypeRegistry.GetDescriptor(entity).GetKey(entity);
 
     public bool Equals(StoredObjectKey other) =>
         Kind == other.Kind && Number == other.Number && Id == other.Id && string.Equals(Name, other.Name, StringComparison.Ordinal);
@@ -90,7 +90,7 @@ internal readonly record struct StoredObjectKey
     public override int GetHashCode() =>
         Name.Length > 0 ? HashCode.Combine(Kind, Name, Number) : Id.GetHashCode() ^ (((int)Kind << 24) + Number);
 
-    public override string ToString() => $"{ObjectTypeRegistry.Of(Kind).Name} '{Text}'";
+    public override string ToString() => $"{ObjectTypeRegistry.GetDescriptor(Kind).Name} '{Text}'";
 
-    public static StoredObjectKey Named(StoredObjectKind kind, string name, int number = 0) => new(kind, name, default, number);
+    public static StoredObjectKey FromName(StoredObjectKind kind, string name, int number = 0) => new(kind, name, default, number);
 }

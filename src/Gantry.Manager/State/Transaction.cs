@@ -75,9 +75,9 @@ internal sealed class Transaction
     public void Put<T>(T entity)
         where T : class
     {
-        var declared = ObjectTypeRegistry.Of(entity);
-        var key = declared.KeyOf(entity);
-        if (_draft.Current.Claims.FindOther(key, declared.ClaimsOf(entity)) is { } taken)
+        var declared = ObjectTypeRegistry.GetDescriptor(entity);
+        var key = declared.GetKey(entity);
+        if (_draft.Current.Claims.FindOther(key, declared.GetClaims(entity)) is { } taken)
             throw new InvalidOperationException($"Conflict: the {taken.Key} already uses {taken.Claim}, which the {key} needs too.");
         Write(key, entity);
     }
@@ -85,7 +85,7 @@ internal sealed class Transaction
     /// <exception cref="InvalidOperationException">The transition from the task's stored state is not allowed.</exception>
     public void Put(ServiceTask task)
     {
-        var key = StoredObjectKey.Of(task.Id);
+        var key = StoredObjectKey.FromId(task.Id);
         var current = _draft.Read(key);
         if ((ServiceTask?)(current.Value ?? Base.Read(key).Value) is { } previous)
             CheckMove(previous, task);
@@ -96,17 +96,17 @@ internal sealed class Transaction
     public void Remove(StoredObjectKey key) => Write(key, null);
 
     public void Remove<T>(T entity)
-        where T : class => Remove(StoredObjectKey.OfObject(entity));
+        where T : class => Remove(StoredObjectKey.FromObject(entity));
 
-    public void Remove(ServiceId id) => Remove(StoredObjectKey.Of(id));
+    public void Remove(ServiceId id) => Remove(StoredObjectKey.FromId(id));
 
-    public void Remove(TaskId id) => Remove(StoredObjectKey.Of(id));
+    public void Remove(TaskId id) => Remove(StoredObjectKey.FromId(id));
 
-    public void Remove(NodeId id) => Remove(StoredObjectKey.Of(id));
+    public void Remove(NodeId id) => Remove(StoredObjectKey.FromId(id));
 
-    public void Remove(DeploymentId id) => Remove(StoredObjectKey.Of(id));
+    public void Remove(DeploymentId id) => Remove(StoredObjectKey.FromId(id));
 
-    public void Remove(JoinTokenId id) => Remove(StoredObjectKey.Of(id));
+    public void Remove(JoinTokenId id) => Remove(StoredObjectKey.FromId(id));
 
     public void AddEvent(ClusterEvent happened)
     {
@@ -142,7 +142,7 @@ internal sealed class Transaction
     /// <summary>Whether the task may change to this state. A refused transition is counted, and must not be put.</summary>
     public bool Allows(ServiceTask task, TaskState next)
     {
-        var isAllowed = TaskTransitions.MayMove(task.State, next);
+        var isAllowed = TaskTransitions.CanTransition(task.State, next);
         if (!isAllowed)
             RefusedMoves++;
         return isAllowed;
@@ -150,7 +150,7 @@ internal sealed class Transaction
 
     private void CheckMove(ServiceTask previous, ServiceTask task)
     {
-        if (TaskTransitions.MayMove(previous.State, task.State) && TaskTransitions.MayMove(previous.Desired, task.Desired))
+        if (TaskTransitions.CanTransition(previous.State, task.State) && TaskTransitions.CanTransition(previous.Desired, task.Desired))
             return;
 
         _countIllegalMove();
@@ -166,7 +166,7 @@ internal sealed class Transaction
         if (Equals(current.Value, value))
             return;
 
-        var bytes = value is null || _limits.Bytes is null ? null : ObjectTypeRegistry.Of(key.Kind).Write(value);
+        var bytes = value is null || _limits.Bytes is null ? null : ObjectTypeRegistry.GetDescriptor(key.Kind).Write(value);
         var earlier = _writes.Find(key, out var slot);
         _bytes += (bytes?.Length ?? 0) - (earlier?.Bytes?.Length ?? 0);
 

@@ -34,7 +34,7 @@ internal sealed class WatchCache(ClusterRevision floor)
 
     /// <summary>The next change sets after a revision, up to the last; only some of them when there are many.</summary>
     /// <exception cref="RevisionCompactedException">The revision is older than the window.</exception>
-    public List<ChangeSet> After(ClusterRevision after, ClusterRevision last)
+    public List<ChangeSet> GetChangesAfter(ClusterRevision after, ClusterRevision last)
     {
         lock (_lock)
         {

@@ -18,7 +18,7 @@ internal sealed class WriteSet
     /// <param name="slot">Where <see cref="Put"/> stores a write of this key; valid until another write is put.</param>
     public StoreWrite? Find(in StoredObjectKey key, out int slot)
     {
-        slot = SlotOf(key);
+        slot = FindSlot(key);
         return _slots[slot] is var taken and > 0 ? _writes[taken - 1] : null;
     }
 
@@ -39,7 +39,7 @@ internal sealed class WriteSet
     }
 
     /// <summary>The slot of the key, or the free slot where it belongs.</summary>
-    private int SlotOf(in StoredObjectKey key)
+    private int FindSlot(in StoredObjectKey key)
     {
         var slot = key.GetHashCode() & (_slots.Length - 1);
         while (_slots[slot] > 0 && _writes[_slots[slot] - 1].Key != key)
@@ -51,6 +51,6 @@ internal sealed class WriteSet
     {
         _slots = new int[_slots.Length * 2];
         for (var i = 0; i < _writes.Count; i++)
-            _slots[SlotOf(_writes[i].Key)] = i + 1;
+            _slots[FindSlot(_writes[i].Key)] = i + 1;
     }
 }

@@ -52,9 +52,9 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     /// <param name="access">Below <see cref="AccessLevel.Read"/>, the feed itself must contain only what the caller may see.</param>
     public void List<T>(AccessLevel access, string pattern, string summary, Func<HttpContext, WatchableList<T>> feed, int[] problems, params (string, string)[] query)
         where T : class =>
-        Stream(pattern, ListRule<T>(summary, problems, query) with { Access = access }, (http, ct) =>
+        MapStream(pattern, ListRule<T>(summary, problems, query) with { Access = access }, (http, ct) =>
         {
-            var asked = access == AccessLevel.Read ? feed(http).For(http.Caller) : feed(http);
+            var asked = access == AccessLevel.Read ? feed(http).FilterForCaller(http.Caller) : feed(http);
             if (http.WantsEvents)
                 return new ListWatchStream<T>(asked, api.Store, api.Time).RunAsync(http, http.ResumesAfter, ct);
             var state = api.Store.Current;
@@ -69,11 +69,11 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     /// Returns the item and its ETag; a null ETag is omitted. The ETag is only for conditional changes (If-Match):
     /// observed values, such as the number of running tasks, change without it, so it must never lead to a 304.
     /// </param>
-    public void One<T>(string pattern, string summary, Func<HttpContext, Snapshot, (T Item, string? ETag)> read, JsonTypeInfo<T> type) =>
-        One(AccessLevel.Read, pattern, summary, read, type);
+    public void MapItem<T>(string pattern, string summary, Func<HttpContext, Snapshot, (T Item, string? ETag)> read, JsonTypeInfo<T> type) =>
+        MapItem(AccessLevel.Read, pattern, summary, read, type);
 
-    public void One<T>(AccessLevel access, string pattern, string summary, Func<HttpContext, Snapshot, (T Item, string? ETag)> read, JsonTypeInfo<T> type) =>
-        Map([HttpMethods.Get], pattern, new RouteMetadata(access, summary) { Response = typeof(T), Problems = NamedIn(pattern) }, http =>
+    public void MapItem<T>(AccessLevel access, string pattern, string summary, Func<HttpContext, Snapshot, (T Item, string? ETag)> read, JsonTypeInfo<T> type) =>
+        Map([HttpMethods.Get], pattern, new RouteMetadata(access, summary) { Response = typeof(T), Problems = GetLookupErrorStatuses(pattern) }, http =>
         {
             var (item, etag) = read(http, api.Store.Current);
             http.Response.Headers.ETag = etag;
@@ -81,8 +81,8 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
         });
 
     /// <summary>Like <c>One</c>, for responses that are cached in serialized form.</summary>
-    public void Page(string pattern, string summary, Type type, Func<HttpContext, Snapshot, (byte[] Page, string ETag)> read) =>
-        Map([HttpMethods.Get], pattern, new RouteMetadata(AccessLevel.Read, summary) { Response = type, Problems = NamedIn(pattern) }, http =>
+    public void MapCached(string pattern, string summary, Type type, Func<HttpContext, Snapshot, (byte[] Page, string ETag)> read) =>
+        Map([HttpMethods.Get], pattern, new RouteMetadata(AccessLevel.Read, summary) { Response = type, Problems = GetLookupErrorStatuses(pattern) }, http =>
         {
             var (page, etag) = read(http, api.Store.Current);
             http.Response.Headers.ETag = etag;
@@ -95,12 +95,12 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
 
     public void Read<T>(
         AccessLevel access, StackScopedRoleAccess use, string pattern, string summary, Func<HttpContext, CancellationToken, Task<T>> read, JsonTypeInfo<T> type, params (string, string)[] query) =>
-        Map([HttpMethods.Get], pattern, new RouteMetadata(access, summary) { ForStacks = use, Response = typeof(T), Query = query, Problems = query.Length > 0 ? [404, 409] : NamedIn(pattern) }, async http =>
+        Map([HttpMethods.Get], pattern, new RouteMetadata(access, summary) { ForStacks = use, Response = typeof(T), Query = query, Problems = query.Length > 0 ? [404, 409] : GetLookupErrorStatuses(pattern) }, async http =>
             await WriteAsync(http, await read(http, http.RequestAborted), type));
 
     /// <summary>Maps a response whose query names nothing, so that only the path can be wrong about a name.</summary>
     public void Read<T>(string pattern, string summary, Func<HttpContext, T> read, JsonTypeInfo<T> type, params (string, string)[] query) =>
-        Map([HttpMethods.Get], pattern, new RouteMetadata(AccessLevel.Read, summary) { Response = typeof(T), Query = query, Problems = NamedIn(pattern) }, http =>
+        Map([HttpMethods.Get], pattern, new RouteMetadata(AccessLevel.Read, summary) { Response = typeof(T), Query = query, Problems = GetLookupErrorStatuses(pattern) }, http =>
             WriteAsync(http, read(http), type));
 
     /// <summary>Maps a change that creates a deployment.</summary>
@@ -112,7 +112,7 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
         Func<MutatingApiRequest, ValueTask<StackChangeReport>> change,
         IReadOnlyList<(string, string)>? headers = null,
         params (string, string)[] query) =>
-        Answer(
+        MapMutation(
             method,
             pattern,
             new RouteMetadata(AccessLevel.Write, summary)
@@ -122,21 +122,21 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
                 Request = typeof(TRequest) == typeof(EmptyRequestBody) ? null : typeof(TRequest),
                 Response = typeof(StackChangeResponse),
             },
-            async request => ChangeResponseMapper.Of(await change(request), request.WantsMinimum));
+            async request => ChangeResponseMapper.ToResponse(await change(request), request.WantsMinimum));
 
     /// <summary>
     /// Maps any other change. Like all changes, it must respect <see cref="MutatingApiRequest.IsDryRun"/> and
     /// <c>If-Match</c>.
     /// </summary>
-    public void Answer(string method, string pattern, RouteMetadata rule, Func<MutatingApiRequest, Task<ApiResponse>> change) =>
+    public void MapMutation(string method, string pattern, RouteMetadata rule, Func<MutatingApiRequest, Task<ApiResponse>> change) =>
         Map(
             [method],
             pattern,
             rule with { Query = [.. ChangeQuery, .. rule.Query], Headers = [.. ChangeHeaders, .. rule.Headers], Problems = ChangeProblems },
-            http => AnswerAsync(http, rule, change));
+            http => HandleMutationAsync(http, rule, change));
 
     /// <summary>Maps a response that may continue until the client disconnects.</summary>
-    public void Stream(string pattern, RouteMetadata rule, Func<HttpContext, CancellationToken, Task> stream, params string[] methods) =>
+    public void MapStream(string pattern, RouteMetadata rule, Func<HttpContext, CancellationToken, Task> stream, params string[] methods) =>
         Map(methods.Length > 0 ? methods : [HttpMethods.Get], pattern, rule, async http =>
         {
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
@@ -155,8 +155,8 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     /// Maps a route of the worker link. It is not part of the documented API: workers of one release talk to managers
     /// of the same and the next release.
     /// </summary>
-    public void Link(string method, string pattern, AccessLevel access, string summary, Func<HttpContext, CancellationToken, Task> answer) =>
-        Stream(pattern, new RouteMetadata(access, summary) { IsLink = true }, answer, method);
+    public void MapWorkerRoute(string method, string pattern, AccessLevel access, string summary, Func<HttpContext, CancellationToken, Task> answer) =>
+        MapStream(pattern, new RouteMetadata(access, summary) { IsLink = true }, answer, method);
 
     public static async Task WriteAsync<T>(HttpContext http, T value, JsonTypeInfo<T> type)
     {
@@ -175,17 +175,17 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     };
 
     // A stack has one name; other objects can be given by part of their name, which may be ambiguous.
-    private static int[] NamedIn(string pattern) => pattern.Contains("{service}", StringComparison.Ordinal)
+    private static int[] GetLookupErrorStatuses(string pattern) => pattern.Contains("{service}", StringComparison.Ordinal)
         || pattern.Contains("{task}", StringComparison.Ordinal) || pattern.Contains("{node}", StringComparison.Ordinal)
         ? [404, 409]
         : pattern.Contains('{') ? [404] : [];
 
-    private async Task AnswerAsync(HttpContext http, RouteMetadata rule, Func<MutatingApiRequest, Task<ApiResponse>> change)
+    private async Task HandleMutationAsync(HttpContext http, RouteMetadata rule, Func<MutatingApiRequest, Task<ApiResponse>> change)
     {
         var request = await MutatingApiRequest.ReadAsync(http);
         if (rule.Request is null)
-            request.RefuseBody();
-        await WriteAsync(http, await repeats.OnceAsync(request, async () =>
+            request.RejectBody();
+        await WriteAsync(http, await repeats.ExecuteOnceAsync(request, async () =>
         {
             using var turn = await changes.BeginAsync(rule.IsExclusive, request.Aborted);
             return await change(request);
@@ -206,6 +206,6 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     private void Map(string[] methods, string pattern, RouteMetadata rule, RequestDelegate handler)
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"{methods[0]} {pattern}");
-        routes.MapMethods(pattern, methods, handler).WithMetadata([rule, handler.Method, .. rule.Described()]).WithDisplayName(name);
+        routes.MapMethods(pattern, methods, handler).WithMetadata([rule, handler.Method, .. rule.GetOpenApiMetadata()]).WithDisplayName(name);
     }
 }

@@ -6,7 +6,7 @@ internal static class ClientUploadRelay
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
 
     /// <param name="answerAsync">Passes on the answers, up to the last one. Cancelled when the client leaves without it.</param>
-    public static async Task PassAsync(Stream client, Stream worker, Func<CancellationToken, Task> answerAsync, TimeProvider time, CancellationToken ct)
+    public static async Task RelayAsync(Stream client, Stream worker, Func<CancellationToken, Task> answerAsync, TimeProvider time, CancellationToken ct)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var sending = client.CopyToAsync(worker, ending.Token);

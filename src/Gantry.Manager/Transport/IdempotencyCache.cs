@@ -18,7 +18,7 @@ internal sealed class IdempotencyCache(TimeProvider time)
     private readonly Queue<(string Caller, string Key)> _order = [];
     private long _bytes;
 
-    public async Task<ApiResponse> OnceAsync(MutatingApiRequest request, Func<Task<ApiResponse>> change)
+    public async Task<ApiResponse> ExecuteOnceAsync(MutatingApiRequest request, Func<Task<ApiResponse>> change)
     {
         if (request.IdempotencyKey is not { } key)
             return await change();
@@ -38,7 +38,7 @@ internal sealed class IdempotencyCache(TimeProvider time)
         try
         {
             var answer = await change();
-            Keep((request.Caller.Name, key), kept, answer);
+            Store((request.Caller.Name, key), kept, answer);
             kept.Answer.SetResult(answer);
             return answer;
         }
@@ -70,7 +70,7 @@ internal sealed class IdempotencyCache(TimeProvider time)
             {
                 return known.Fingerprint == fingerprint
                     ? (known, false)
-                    : throw ApiProblemFactory.Refused($"Idempotency-Key '{key.Key}' was already used for a different request within the last ten minutes. Use a new key.");
+                    : throw ApiProblemFactory.CreateRefused($"Idempotency-Key '{key.Key}' was already used for a different request within the last ten minutes. Use a new key.");
             }
 
             var kept = new CachedResponse(fingerprint, time.GetUtcNow(), new TaskCompletionSource<ApiResponse?>(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -81,7 +81,7 @@ internal sealed class IdempotencyCache(TimeProvider time)
     }
 
     // A response that arrives after its key was forgotten is not stored.
-    private void Keep((string Caller, string Key) key, CachedResponse kept, ApiResponse answer)
+    private void Store((string Caller, string Key) key, CachedResponse kept, ApiResponse answer)
     {
         lock (_lock)
         {

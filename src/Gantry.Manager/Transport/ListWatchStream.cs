@@ -21,7 +21,7 @@ internal sealed class ListWatchStream<T>(WatchableList<T> feed, StateStore store
         var events = new ServerSentEventWriter(http.Response);
         var at = after ?? store.Current.Revision;
         if (after is { } resumed)
-            store.ChangesAfter(resumed);
+            store.GetChangesAfter(resumed);
 
         events.Begin();
         if (after is null)
@@ -30,7 +30,7 @@ internal sealed class ListWatchStream<T>(WatchableList<T> feed, StateStore store
 
         // A client that is too slow is disconnected; when it reconnects, it is told that its revision is gone.
         while (true)
-            at = await StepAsync(events, at, ct);
+            at = await SendNextChangesAsync(events, at, ct);
     }
 
     private async Task<ClusterRevision> SendListAsync(ServerSentEventWriter events, CancellationToken ct)
@@ -43,28 +43,28 @@ internal sealed class ListWatchStream<T>(WatchableList<T> feed, StateStore store
         return state.Revision;
     }
 
-    private async Task<ClusterRevision> StepAsync(ServerSentEventWriter events, ClusterRevision at, CancellationToken ct)
+    private async Task<ClusterRevision> SendNextChangesAsync(ServerSentEventWriter events, ClusterRevision at, CancellationToken ct)
     {
-        if (!await store.ChangedWithinAsync(at, KeepAlive, time, ct))
+        if (!await store.TryWaitForChangeAsync(at, KeepAlive, time, ct))
         {
-            await events.KeepAliveAsync(at, ct);
+            await events.SendKeepAliveAsync(at, ct);
             return at;
         }
 
         // Several commits since the last check are merged into one event per item: only the newest state counts.
-        var sets = store.ChangesAfter(at);
+        var sets = store.GetChangesAfter(at);
         var state = store.Current;
         if (sets.Count == 0)
             return at;
         at = sets[^1].Revision;
         var touched = sets.SelectMany(s => s.Changes).SelectMany(c => feed.Touched(state, c)).Distinct();
-        var changes = touched.Select(id => ChangeOf(state, id, at)).OfType<WatchEvent<T>>().ToList();
+        var changes = touched.Select(id => ToWatchEvent(state, id, at)).OfType<WatchEvent<T>>().ToList();
         await events.SendChangesAsync(at, changes, feed.ChangeType, ct);
         await events.FlushAsync(ct);
         return at;
     }
 
-    private WatchEvent<T>? ChangeOf(Snapshot state, string id, ClusterRevision at)
+    private WatchEvent<T>? ToWatchEvent(Snapshot state, string id, ClusterRevision at)
     {
         if (feed.Find(state, id) is { } item)
         {

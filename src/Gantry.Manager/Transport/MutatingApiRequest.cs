@@ -26,7 +26,7 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
 
     public CancellationToken Aborted => Http.RequestAborted;
 
-    public bool IsDryRun => Http.QueryFlag("dryRun");
+    public bool IsDryRun => Http.GetQueryFlag("dryRun");
 
     /// <summary>RFC 7240.</summary>
     public bool WantsMinimum => Http.Request.Headers["Prefer"].Any(p => p?.Contains("return=minimal", StringComparison.Ordinal) == true);
@@ -43,7 +43,7 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         {
             var key = Http.Request.Headers["Idempotency-Key"].ToString();
             if (key.Length > LongestKey)
-                throw ApiProblemFactory.InvalidRequest($"The Idempotency-Key has {key.Length} characters; the limit is {LongestKey}.");
+                throw ApiProblemFactory.CreateInvalidRequest($"The Idempotency-Key has {key.Length} characters; the limit is {LongestKey}.");
             return key.Length > 0 ? key : null;
         }
     }
@@ -66,46 +66,46 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
 
     public ExistencePrecondition ExistenceCondition => new(MustExist, MustBeNew);
 
-    public ServiceEtagPrecondition ServiceCondition => new(SeenRevision("service"));
+    public ServiceEtagPrecondition ServiceCondition => new(GetExpectedRevision("service"));
 
     public NodeEtagPrecondition NodeCondition => new(Seen);
 
-    public ClusterEtagPrecondition ClusterCondition => new(SeenRevision("cluster"));
+    public ClusterEtagPrecondition ClusterCondition => new(GetExpectedRevision("cluster"));
 
-    public JoinTokenEtagPrecondition JoinTokenCondition => new(SeenRevision("join token"));
+    public JoinTokenEtagPrecondition JoinTokenCondition => new(GetExpectedRevision("join token"));
 
-    public RegistryLoginEtagPrecondition RegistryCondition => new(SeenRevision("registry"), MustBeNew);
+    public RegistryLoginEtagPrecondition RegistryCondition => new(GetExpectedRevision("registry"), MustBeNew);
 
     public SecretEtagPrecondition SecretCondition => new(Seen, MustBeNew);
 
     /// <summary>The ETag in <c>If-Match</c>; null when none was given.</summary>
-    private string? Seen => ETagText(Http.Request.Headers.IfMatch.ToString());
+    private string? Seen => ParseETag(Http.Request.Headers.IfMatch.ToString());
 
     private bool MustExist => Http.Request.Headers.IfMatch.ToString() == "*";
 
     private bool MustBeNew => Http.Request.Headers.IfNoneMatch.ToString() == "*";
 
     /// <summary>Refuses <c>If-Match</c> for objects without an ETag, instead of silently ignoring it.</summary>
-    public void RefuseCondition(string thing)
+    public void RejectPrecondition(string thing)
     {
         if (Seen is not null)
-            throw ApiProblemFactory.PreconditionFailed($"{thing} has no ETag: send the request without If-Match.");
+            throw ApiProblemFactory.CreatePreconditionFailed($"{thing} has no ETag: send the request without If-Match.");
     }
 
     public T Read<T>() => RequestParser.Read<T>(Body);
 
     /// <summary>Refuses a body on routes that take none, instead of silently ignoring it.</summary>
-    public void RefuseBody()
+    public void RejectBody()
     {
         if (Body.Span[Ascii.Trim(Body.Span)] is not ([] or [(byte)'{', (byte)'}']))
-            throw ApiProblemFactory.InvalidRequest($"{Http.Request.Method} {Http.Request.Path} does not accept a body; it only uses the path and the headers.");
+            throw ApiProblemFactory.CreateInvalidRequest($"{Http.Request.Method} {Http.Request.Path} does not accept a body; it only uses the path and the headers.");
     }
 
     public static async Task<MutatingApiRequest> ReadAsync(HttpContext http)
     {
         var length = http.Request.ContentLength;
         if (length > MostBytesHeardOut)
-            throw TooLarge();
+            throw CreateTooLargeError();
         if (http.Features.Get<Caller>() is not null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = MostBytesHeardOut;
         using var body = new MemoryStream((int)Math.Min(length ?? 0, RequestParser.MostBodyBytes));
@@ -119,28 +119,28 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         }
 
         if (total > RequestParser.MostBodyBytes)
-            throw TooLarge();
+            throw CreateTooLargeError();
         var bytes = body.ToArray();
-        return http.Features.Get<RequestSignature>() is { } signature && signature.Body != RequestSignature.HashOf(bytes)
-            ? throw ApiProblemFactory.Unauthorized("The request body does not match the signature.")
+        return http.Features.Get<RequestSignature>() is { } signature && signature.Body != RequestSignature.ComputeHash(bytes)
+            ? throw ApiProblemFactory.CreateUnauthorized("The request body does not match the signature.")
             : new MutatingApiRequest(http, bytes);
     }
 
-    private ClusterRevision? SeenRevision(string thing)
+    private ClusterRevision? GetExpectedRevision(string thing)
     {
         if (Seen is not { } text)
             return null;
         return ClusterRevision.TryParse(text, out var revision)
             ? revision
-            : throw ApiProblemFactory.PreconditionFailed($"If-Match '{text}' is not a valid ETag of a {thing}. Use the ETag that the server returned for the {thing}.");
+            : throw ApiProblemFactory.CreatePreconditionFailed($"If-Match '{text}' is not a valid ETag of a {thing}. Use the ETag that the server returned for the {thing}.");
     }
 
-    private static BadHttpRequestException TooLarge() => new("Too large", StatusCodes.Status413PayloadTooLarge);
+    private static BadHttpRequestException CreateTooLargeError() => new("Too large", StatusCodes.Status413PayloadTooLarge);
 
-    private static string? ETagText(string header)
+    private static string? ParseETag(string header)
     {
         if (header.Contains(',', StringComparison.Ordinal))
-            throw ApiProblemFactory.InvalidRequest($"If-Match contains several ETags ({header}). Send only the ETag that the server returned for the object.");
+            throw ApiProblemFactory.CreateInvalidRequest($"If-Match contains several ETags ({header}). Send only the ETag that the server returned for the object.");
         return header is "" or "*" ? null : header.Replace("W/", "", StringComparison.Ordinal).Trim('"', ' ');
     }
 }

@@ -14,8 +14,8 @@ internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> 
     /// <param name="longest">Maximum length of an answer in bytes.</param>
     public static async Task<NodeQueryResults<T>> ReadAsync(ControlApiDependencies api, Func<string, WorkerStreamRequest> make, int longest, CancellationToken ct)
     {
-        var nodes = WorkerStreamOpener.Reachable(api.Store.Current).OrderBy(n => n.Name, StringComparer.Ordinal).ToList();
-        var answers = nodes.Zip(await Task.WhenAll(nodes.Select(n => OfNodeAsync(api, n, make, longest, ct)))).ToList();
+        var nodes = WorkerStreamOpener.GetReachableNodes(api.Store.Current).OrderBy(n => n.Name, StringComparer.Ordinal).ToList();
+        var answers = nodes.Zip(await Task.WhenAll(nodes.Select(n => QueryNodeAsync(api, n, make, longest, ct)))).ToList();
         var away = api.Store.Current.Nodes.Where(n => n.State is not (NodeState.Ready or NodeState.Unknown)).Select(n => n.Name);
         return new NodeQueryResults<T>(
             [.. from answer in answers where answer.Second is not null select (answer.First, answer.Second)],
@@ -23,7 +23,7 @@ internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> 
     }
 
     /// <returns>Null if the node did not answer.</returns>
-    private static async Task<T?> OfNodeAsync(ControlApiDependencies api, Node node, Func<string, WorkerStreamRequest> make, int longest, CancellationToken ct)
+    private static async Task<T?> QueryNodeAsync(ControlApiDependencies api, Node node, Func<string, WorkerStreamRequest> make, int longest, CancellationToken ct)
     {
         try
         {

@@ -21,77 +21,77 @@ internal static class ObjectNameResolver
 
     extension(Snapshot state)
     {
-        public Stack StackNamed(string text) =>
-            state.FindStack(text) ?? throw ApiProblemFactory.NotFound($"Stack '{text}' not found. List stacks with 'gantry stack ls'.");
+        public Stack ResolveStack(string text) =>
+            state.FindStack(text) ?? throw ApiProblemFactory.CreateNotFound($"Stack '{text}' not found. List stacks with 'gantry stack ls'.");
 
         /// <summary>
         /// The stack that a list is filtered by; null for all. The stack need not exist: a watched list may be of a
         /// stack that is deployed later.
         /// </summary>
-        public string? StackAsked(HttpContext http) =>
-            http.QueryText("stack") is { } name && !http.WantsEvents ? state.StackNamed(name).Name : http.QueryText("stack");
+        public string? GetStackFilter(HttpContext http) =>
+            http.GetQueryText("stack") is { } name && !http.WantsEvents ? state.ResolveStack(name).Name : http.GetQueryText("stack");
 
         /// <param name="caller">
         /// Services that this caller may not see are hidden, even from ambiguity errors. Null hides nothing.
         /// </param>
-        public Service ServiceNamed(string text, Caller? caller = null)
+        public Service ResolveService(string text, Caller? caller = null)
         {
-            if (RandomId.TryParse(text, out var id) && state.Find(new ServiceId(id)) is { } known && Sees(caller, known.Stack))
+            if (RandomId.TryParse(text, out var id) && state.Find(new ServiceId(id)) is { } known && CanSee(caller, known.Stack))
                 return known;
-            var services = state.Services.Where(s => Sees(caller, s.Stack)).ToList();
-            return Only("service", text, [.. services.Where(s => s.FullName == text)], s => s.FullName)
-                ?? Only("service", text, [.. services.Where(s => s.Name == text)], s => s.FullName)
-                ?? Only("service", text, [.. services.Where(s => IsPrefix(text, s.Id.Value))], s => $"{s.FullName} ({s.Id})")
-                ?? throw ApiProblemFactory.NotFound($"Service '{text}' not found. List services with 'gantry service ls'.");
+            var services = state.Services.Where(s => CanSee(caller, s.Stack)).ToList();
+            return GetSingleMatch("service", text, [.. services.Where(s => s.FullName == text)], s => s.FullName)
+                ?? GetSingleMatch("service", text, [.. services.Where(s => s.Name == text)], s => s.FullName)
+                ?? GetSingleMatch("service", text, [.. services.Where(s => IsPrefix(text, s.Id.Value))], s => $"{s.FullName} ({s.Id})")
+                ?? throw ApiProblemFactory.CreateNotFound($"Service '{text}' not found. List services with 'gantry service ls'.");
         }
 
-        /// <inheritdoc cref="ServiceNamed"/>
-        public ServiceTask TaskNamed(string text, Caller? caller = null)
+        /// <inheritdoc cref="ResolveService"/>
+        public ServiceTask ResolveTask(string text, Caller? caller = null)
         {
-            if (RandomId.TryParse(text, out var id) && state.Find(new TaskId(id)) is { } known && Sees(caller, known.Stack))
+            if (RandomId.TryParse(text, out var id) && state.Find(new TaskId(id)) is { } known && CanSee(caller, known.Stack))
                 return known;
-            var services = state.Services.Where(s => Sees(caller, s.Stack)).ToList();
-            return ByName(state, services, text)
-                ?? Only("task", text, [.. state.Tasks.Where(t => IsPrefix(text, t.Id.Value) && Sees(caller, t.Stack))], t => $"{TaskSlotQueries.GetName(state, t)} ({t.Id})")
-                ?? throw NoTask(services, text);
+            var services = state.Services.Where(s => CanSee(caller, s.Stack)).ToList();
+            return FindTaskByName(state, services, text)
+                ?? GetSingleMatch("task", text, [.. state.Tasks.Where(t => IsPrefix(text, t.Id.Value) && CanSee(caller, t.Stack))], t => $"{TaskSlotQueries.GetName(state, t)} ({t.Id})")
+                ?? throw CreateTaskNotFoundError(services, text);
         }
 
-        public Node NodeNamed(string text)
+        public Node ResolveNode(string text)
         {
             if (RandomId.TryParse(text, out var id) && state.Find(new NodeId(id)) is { } known)
                 return known;
             return state.FindNode(text)
-                ?? Only("node", text, [.. state.Nodes.Where(n => IsPrefix(text, n.Id.Value))], n => $"{n.Name} ({n.Id})")
-                ?? throw ApiProblemFactory.NotFound($"Node '{text}' not found. List nodes with 'gantry node ls'.");
+                ?? GetSingleMatch("node", text, [.. state.Nodes.Where(n => IsPrefix(text, n.Id.Value))], n => $"{n.Name} ({n.Id})")
+                ?? throw ApiProblemFactory.CreateNotFound($"Node '{text}' not found. List nodes with 'gantry node ls'.");
         }
 
-        public JoinToken JoinTokenNamed(string text)
+        public JoinToken ResolveJoinToken(string text)
         {
             if (RandomId.TryParse(text, out var id) && state.Find(new JoinTokenId(id)) is { } known)
                 return known;
-            return Only("join token", text, [.. state.JoinTokens.Where(t => IsPrefix(text, t.Id.Value))], t => t.Id.ToString())
-                ?? throw ApiProblemFactory.NotFound($"Join token '{text}' not found. List join tokens with 'gantry node token ls'.");
+            return GetSingleMatch("join token", text, [.. state.JoinTokens.Where(t => IsPrefix(text, t.Id.Value))], t => t.Id.ToString())
+                ?? throw ApiProblemFactory.CreateNotFound($"Join token '{text}' not found. List join tokens with 'gantry node token ls'.");
         }
 
-        /// <inheritdoc cref="ServiceNamed"/>
-        public Deployment DeploymentNamed(string text, Caller? caller = null)
+        /// <inheritdoc cref="ResolveService"/>
+        public Deployment ResolveDeployment(string text, Caller? caller = null)
         {
-            if (RandomId.TryParse(text, out var id) && state.Find(new DeploymentId(id)) is { } known && Sees(caller, known.Stack))
+            if (RandomId.TryParse(text, out var id) && state.Find(new DeploymentId(id)) is { } known && CanSee(caller, known.Stack))
                 return known;
-            return Only("deployment", text, [.. state.Deployments.Where(d => IsPrefix(text, d.Id.Value) && Sees(caller, d.Stack))], d => $"{d.Id} of {d.Stack}")
-                ?? state.DeploymentsOf(text).LastOrDefault(d => Sees(caller, d.Stack))
-                ?? throw ApiProblemFactory.NotFound($"Deployment '{text}' not found. List deployments with 'gantry deployment ls'.");
+            return GetSingleMatch("deployment", text, [.. state.Deployments.Where(d => IsPrefix(text, d.Id.Value) && CanSee(caller, d.Stack))], d => $"{d.Id} of {d.Stack}")
+                ?? state.GetDeployments(text).LastOrDefault(d => CanSee(caller, d.Stack))
+                ?? throw ApiProblemFactory.CreateNotFound($"Deployment '{text}' not found. List deployments with 'gantry deployment ls'.");
         }
     }
 
-    private static bool Sees(Caller? caller, string stack) => caller is null || caller.MaySee(stack);
+    private static bool CanSee(Caller? caller, string stack) => caller is null || caller.CanSee(stack);
 
     // Names of services and of nodes may contain dots themselves: any dot may be the separator.
-    private static ServiceTask? ByName(Snapshot state, List<Service> services, string text)
+    private static ServiceTask? FindTaskByName(Snapshot state, List<Service> services, string text)
     {
         for (var dot = text.IndexOf('.'); dot >= 0; dot = text.IndexOf('.', dot + 1))
         {
-            if (InSlot(state, services, text[..dot], text[(dot + 1)..]) is { } task)
+            if (FindTaskInSlot(state, services, text[..dot], text[(dot + 1)..]) is { } task)
                 return task;
         }
 
@@ -99,26 +99,26 @@ internal static class ObjectNameResolver
     }
 
     // A slot has had many tasks: its name refers to the one that lists currently show.
-    private static ServiceTask? InSlot(Snapshot state, List<Service> services, string owner, string slot)
+    private static ServiceTask? FindTaskInSlot(Snapshot state, List<Service> services, string owner, string slot)
     {
         var named = services.FindAll(s => s.FullName == owner);
         if (named.Count == 0)
             named = services.FindAll(s => s.Name == owner);
-        if (Only("service", owner, named, s => s.FullName) is not { } service)
+        if (GetSingleMatch("service", owner, named, s => s.FullName) is not { } service)
             return null;
 
         return TaskSlotQueries.GetCurrentTasks(state, service).FirstOrDefault(t => IsSlot(state, t, slot))
-            ?? state.TasksOf(service.Id).Where(t => IsSlot(state, t, slot)).MaxBy(t => (t.Revision, t.CreatedAt, t.RestartCount));
+            ?? state.GetTasks(service.Id).Where(t => IsSlot(state, t, slot)).MaxBy(t => (t.Revision, t.CreatedAt, t.RestartCount));
     }
 
     // Commands that accept a service or a task look for the task last.
-    private static ApiProblemException NoTask(List<Service> services, string text)
+    private static ApiProblemException CreateTaskNotFoundError(List<Service> services, string text)
     {
         if (int.TryParse(text[(text.LastIndexOf('.') + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out _))
-            return ApiProblemFactory.NotFound($"Task '{text}' not found. List tasks with 'gantry ps'.");
+            return ApiProblemFactory.CreateNotFound($"Task '{text}' not found. List tasks with 'gantry ps'.");
         return services.Find(s => s.FullName == text || s.Name == text) is { } service
-            ? ApiProblemFactory.NotFound($"'{text}' is a service, not a task. List its tasks with 'gantry service ps {service.FullName}'.")
-            : ApiProblemFactory.NotFound($"Service or task '{text}' not found. List them with 'gantry service ls' and 'gantry ps'.");
+            ? ApiProblemFactory.CreateNotFound($"'{text}' is a service, not a task. List its tasks with 'gantry service ps {service.FullName}'.")
+            : ApiProblemFactory.CreateNotFound($"Service or task '{text}' not found. List them with 'gantry service ls' and 'gantry ps'.");
     }
 
     private static bool IsSlot(Snapshot state, ServiceTask task, string slot) =>
@@ -127,13 +127,13 @@ internal static class ObjectNameResolver
     private static bool IsPrefix(string text, RandomId id) =>
         text.Length is >= ShortestPrefix and < RandomId.Length && id.ToString().StartsWith(text, StringComparison.Ordinal);
 
-    private static T? Only<T>(string kind, string text, List<T> found, Func<T, string> nameOf)
+    private static T? GetSingleMatch<T>(string kind, string text, List<T> found, Func<T, string> nameOf)
         where T : class
     {
         if (found.Count <= 1)
             return found.FirstOrDefault();
         var names = string.Join(", ", found.Select(nameOf).Order(StringComparer.Ordinal).Take(MostCandidates));
         var more = found.Count > MostCandidates ? $" and {found.Count - MostCandidates} more" : "";
-        throw ApiProblemFactory.Ambiguous($"'{text}' is ambiguous: it matches {found.Count} {kind}s: {names}{more}. Use one of these.");
+        throw ApiProblemFactory.CreateAmbiguous($"'{text}' is ambiguous: it matches {found.Count} {kind}s: {names}{more}. Use one of these.");
     }
 }

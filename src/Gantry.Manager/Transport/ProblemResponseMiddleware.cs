@@ -19,7 +19,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
         try
         {
             await next(http);
-            if (!http.Response.HasStarted && http.Response.ContentLength is null && BareStatus(http) is { } bare)
+            if (!http.Response.HasStarted && http.Response.ContentLength is null && GetProblemForStatus(http) is { } bare)
                 await WriteAsync(http, bare);
         }
         catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
@@ -33,7 +33,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
             // Last resort for every request: whatever failed, the client gets a response with an error code.
             if (!http.Response.HasStarted)
             {
-                await WriteAsync(http, ProblemOf(http, failure));
+                await WriteAsync(http, ToProblem(http, failure));
                 return;
             }
 
@@ -55,46 +55,46 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
         return HttpMethods.IsHead(http.Request.Method) ? Task.CompletedTask : response.Body.WriteAsync(body, http.RequestAborted).AsTask();
     }
 
-    private static ApiProblem? BareStatus(HttpContext http) => http.Response.StatusCode switch
+    private static ApiProblem? GetProblemForStatus(HttpContext http) => http.Response.StatusCode switch
     {
-        404 => ApiProblemFactory.NotFound($"{http.Request.Path} not found. All paths are in /openapi/v1.json on the telemetry address (port 4002).").Problem,
-        405 => ApiProblemFactory.MethodNotAllowed($"{http.Request.Path} does not support {http.Request.Method}; it supports {http.Response.Headers.Allow}.").Problem,
-        415 => ApiProblemFactory.UnsupportedMediaType().Problem,
-        >= 400 and var status => ApiProblemFactory.Of(status, "Bad request", "invalid_request", "The request is invalid.").Problem,
+        404 => ApiProblemFactory.CreateNotFound($"{http.Request.Path} not found. All paths are in /openapi/v1.json on the telemetry address (port 4002).").Problem,
+        405 => ApiProblemFactory.CreateMethodNotAllowed($"{http.Request.Path} does not support {http.Request.Method}; it supports {http.Response.Headers.Allow}.").Problem,
+        415 => ApiProblemFactory.CreateUnsupportedMediaType().Problem,
+        >= 400 and var status => ApiProblemFactory.Create(status, "Bad request", "invalid_request", "The request is invalid.").Problem,
         _ => null,
     };
 
-    private ApiProblem ProblemOf(HttpContext http, Exception failure)
+    private ApiProblem ToProblem(HttpContext http, Exception failure)
     {
         if ((ExplainRequestFailure(http, failure) ?? ExplainStoreFailure(failure)) is { } known)
             return known.Problem;
         LogFailed(http.Request.Method, http.Request.Path, failure);
-        return ApiProblemFactory.Internal().Problem;
+        return ApiProblemFactory.CreateInternalError().Problem;
     }
 
     private static ApiProblemException? ExplainRequestFailure(HttpContext http, Exception failure) => failure switch
     {
         ApiProblemException known => known,
-        JsonException => ApiProblemFactory.InvalidRequest($"Invalid body for {http.Request.Path}: {FirstSentence(failure.Message)}"),
-        BadHttpRequestException { StatusCode: 413 } => ApiProblemFactory.TooLarge($"The body is larger than the limit of {RequestParser.MostBodyBytes >> 20} MiB."),
-        BadHttpRequestException bad => ApiProblemFactory.Of(bad.StatusCode, "Bad request", "invalid_request", bad.Message),
-        WorkerConnectionException => ApiProblemFactory.WorkerUnreachable(failure.Message),
+        JsonException => ApiProblemFactory.CreateInvalidRequest($"Invalid body for {http.Request.Path}: {GetFirstSentence(failure.Message)}"),
+        BadHttpRequestException { StatusCode: 413 } => ApiProblemFactory.CreateTooLarge($"The body is larger than the limit of {RequestParser.MostBodyBytes >> 20} MiB."),
+        BadHttpRequestException bad => ApiProblemFactory.Create(bad.StatusCode, "Bad request", "invalid_request", bad.Message),
+        WorkerConnectionException => ApiProblemFactory.CreateWorkerUnreachable(failure.Message),
         _ => null,
     };
 
     private static ApiProblemException? ExplainStoreFailure(Exception failure) => failure switch
     {
-        RevisionCompactedException => ApiProblemFactory.RevisionGone(failure.Message),
-        StoreConflictException => ApiProblemFactory.Conflict($"{failure.Message} Read the latest version, then retry."),
-        StoreUnavailableException { Trouble: StoreFailureReason.Full } => ApiProblemFactory.StoreFull(failure.Message),
-        StoreUnavailableException => ApiProblemFactory.StoreUnavailable(failure.Message),
-        SecretsLockedException => ApiProblemFactory.SecretsLocked(failure.Message),
-        AuthenticationTagMismatchException => ApiProblemFactory.Refused("The request needs a stored value that cannot be decrypted. Run 'gantry health' to see which."),
+        RevisionCompactedException => ApiProblemFactory.CreateRevisionGone(failure.Message),
+        StoreConflictException => ApiProblemFactory.CreateConflict($"{failure.Message} Read the latest version, then retry."),
+        StoreUnavailableException { Trouble: StoreFailureReason.Full } => ApiProblemFactory.CreateStoreFull(failure.Message),
+        StoreUnavailableException => ApiProblemFactory.CreateStoreUnavailable(failure.Message),
+        SecretsLockedException => ApiProblemFactory.CreateSecretsLocked(failure.Message),
+        AuthenticationTagMismatchException => ApiProblemFactory.CreateRefused("The request needs a stored value that cannot be decrypted. Run 'gantry health' to see which."),
         _ => null,
     };
 
     // The rest names types and paths within the server.
-    private static string FirstSentence(string message)
+    private static string GetFirstSentence(string message)
     {
         var end = message.IndexOf(". ", StringComparison.Ordinal);
         return end < 0 ? message : message[..(end + 1)];

@@ -11,51 +11,51 @@ internal static class RequestBodyValidator
 {
     /// <returns>One sentence about the first mismatch; null when there is none.</returns>
     public static string? Find(JsonElement body, JsonTypeInfo type) => body.ValueKind == JsonValueKind.Null
-        ? $"The body is null: send an object with {MembersOf(type)}."
+        ? $"The body is null: send an object with {FormatMembers(type)}."
         : Find(body, type, "");
 
     private static string? Find(JsonElement value, JsonTypeInfo type, string path)
     {
-        if (Expected(value, type) is { } expected)
-            return $"The body {(path.Length == 0 ? $"is {Words(value)}" : $"has {Words(value)} as '{path}'")}; expected {expected}.";
+        if (DescribeExpectedType(value, type) is { } expected)
+            return $"The body {(path.Length == 0 ? $"is {DescribeKind(value)}" : $"has {DescribeKind(value)} as '{path}'")}; expected {expected}.";
         return type.Kind switch
         {
-            JsonTypeInfoKind.Object => Missing(value, type, path) ?? InMembers(value, type, path),
-            JsonTypeInfoKind.Enumerable => InElements(value.EnumerateArray().Select((item, index) => (item, $"{path}[{index}]")), type),
-            JsonTypeInfoKind.Dictionary => InElements(value.EnumerateObject().Select(entry => (entry.Value, Inside(path, entry.Name))), type),
+            JsonTypeInfoKind.Object => FindMissingMember(value, type, path) ?? ValidateMembers(value, type, path),
+            JsonTypeInfoKind.Enumerable => ValidateElements(value.EnumerateArray().Select((item, index) => (item, $"{path}[{index}]")), type),
+            JsonTypeInfoKind.Dictionary => ValidateElements(value.EnumerateObject().Select(entry => (entry.Value, AppendPath(path, entry.Name))), type),
             JsonTypeInfoKind.None => null,
             _ => throw new ArgumentOutOfRangeException(nameof(type), type.Kind, "Unsupported kind of JSON type."),
         };
     }
 
-    private static string? InMembers(JsonElement value, JsonTypeInfo type, string path) => value.EnumerateObject()
+    private static string? ValidateMembers(JsonElement value, JsonTypeInfo type, string path) => value.EnumerateObject()
         .Join(type.Properties, entry => entry.Name, member => member.Name, (entry, member) => (entry, member))
-        .Select(known => InMember(known.entry.Value, known.member, Inside(path, known.entry.Name)))
+        .Select(known => ValidateMember(known.entry.Value, known.member, AppendPath(path, known.entry.Name)))
         .FirstOrDefault(found => found is not null);
 
-    private static string? InMember(JsonElement value, JsonPropertyInfo member, string path)
+    private static string? ValidateMember(JsonElement value, JsonPropertyInfo member, string path)
     {
         if (value.ValueKind != JsonValueKind.Null)
-            return Find(value, TypeOf(member.PropertyType, member.Options), path);
+            return Find(value, GetTypeInfo(member.PropertyType, member.Options), path);
         if (member.IsSetNullable)
             return null;
-        return member.IsRequired ? $"'{path}' is null: set a value." : NullAt(path);
+        return member.IsRequired ? $"'{path}' is null: set a value." : FormatNullError(path);
     }
 
-    private static string? InElements(IEnumerable<(JsonElement Value, string Path)> elements, JsonTypeInfo type) => elements
-        .Select(e => e.Value.ValueKind == JsonValueKind.Null ? NullAt(e.Path) : Find(e.Value, TypeOf(type.ElementType ?? typeof(string), type.Options), e.Path))
+    private static string? ValidateElements(IEnumerable<(JsonElement Value, string Path)> elements, JsonTypeInfo type) => elements
+        .Select(e => e.Value.ValueKind == JsonValueKind.Null ? FormatNullError(e.Path) : Find(e.Value, GetTypeInfo(type.ElementType ?? typeof(string), type.Options), e.Path))
         .FirstOrDefault(found => found is not null);
 
-    private static string? Missing(JsonElement value, JsonTypeInfo type, string path)
+    private static string? FindMissingMember(JsonElement value, JsonTypeInfo type, string path)
     {
         if (type.Properties.FirstOrDefault(p => p.IsRequired && !value.TryGetProperty(p.Name, out _)) is not { } missing)
             return null;
-        var members = path.Length == 0 ? $"Fields: {MembersOf(type)}." : $"Fields of '{path}': {MembersOf(type)}.";
-        return $"'{Inside(path, missing.Name)}' is missing in the body. {members}";
+        var members = path.Length == 0 ? $"Fields: {FormatMembers(type)}." : $"Fields of '{path}': {FormatMembers(type)}.";
+        return $"'{AppendPath(path, missing.Name)}' is missing in the body. {members}";
     }
 
     /// <returns>What is expected instead; null when the value is acceptable.</returns>
-    private static string? Expected(JsonElement value, JsonTypeInfo type) => type switch
+    private static string? DescribeExpectedType(JsonElement value, JsonTypeInfo type) => type switch
     {
         { Kind: JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary } => value.ValueKind == JsonValueKind.Object ? null : "an object",
         { Kind: JsonTypeInfoKind.Enumerable } => value.ValueKind == JsonValueKind.Array ? null : "a list",
@@ -67,15 +67,15 @@ internal static class RequestBodyValidator
         _ => value.ValueKind == JsonValueKind.String ? null : "a string",
     };
 
-    private static JsonTypeInfo TypeOf(Type type, JsonSerializerOptions options) => options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
+    private static JsonTypeInfo GetTypeInfo(Type type, JsonSerializerOptions options) => options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
 
-    private static string NullAt(string path) => $"'{path}' is null: set a value or remove it.";
+    private static string FormatNullError(string path) => $"'{path}' is null: set a value or remove it.";
 
-    private static string Inside(string path, string name) => path.Length == 0 ? name : $"{path}.{name}";
+    private static string AppendPath(string path, string name) => path.Length == 0 ? name : $"{path}.{name}";
 
-    private static string MembersOf(JsonTypeInfo type) => string.Join(", ", type.Properties.Select(p => p.Name));
+    private static string FormatMembers(JsonTypeInfo type) => string.Join(", ", type.Properties.Select(p => p.Name));
 
-    private static string Words(JsonElement value) => value.ValueKind switch
+    private static string DescribeKind(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.Object => "an object",
         JsonValueKind.Array => "a list",

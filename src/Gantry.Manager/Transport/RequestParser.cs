@@ -25,67 +25,67 @@ internal static class RequestParser
 
     extension(HttpContext http)
     {
-        public string RouteText(string name) => http.Request.RouteValues[name] as string ?? "";
+        public string GetRouteText(string name) => http.Request.RouteValues[name] as string ?? "";
 
-        public string? QueryText(string name) => http.Request.Query.TryGetValue(name, out var values) ? OneOf(name, values) : null;
+        public string? GetQueryText(string name) => http.Request.Query.TryGetValue(name, out var values) ? GetSingleValue(name, values) : null;
 
-        public bool QueryFlag(string name) => http.QueryText(name) switch
+        public bool GetQueryFlag(string name) => http.GetQueryText(name) switch
         {
             null or "false" or "0" => false,
             "true" or "1" or "" => true,
-            var other => throw ApiProblemFactory.InvalidRequest($"Query parameter '{name}' must be true or false, not '{other}'."),
+            var other => throw ApiProblemFactory.CreateInvalidRequest($"Query parameter '{name}' must be true or false, not '{other}'."),
         };
 
-        public int? QueryNumber(string name, int most)
+        public int? GetQueryNumber(string name, int most)
         {
-            if (http.QueryText(name) is not { Length: > 0 } text)
+            if (http.GetQueryText(name) is not { Length: > 0 } text)
                 return null;
             return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= most
                 ? number
-                : throw ApiProblemFactory.InvalidRequest($"'{name}' must be a number from 0 to {most}, but it is '{text}'.");
+                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a number from 0 to {most}, but it is '{text}'.");
         }
 
         /// <returns>Null if it is not set.</returns>
-        public TimeSpan? QueryDuration(string name, TimeSpan least, TimeSpan most)
+        public TimeSpan? GetQueryDuration(string name, TimeSpan least, TimeSpan most)
         {
-            if (http.QueryText(name) is not { } text)
+            if (http.GetQueryText(name) is not { } text)
                 return null;
             return ApiDurationParser.TryParse(text, out var span) && span >= least && span <= most
                 ? span
-                : throw ApiProblemFactory.InvalidRequest($"'{name}' must be a duration from {least.TotalMinutes:0}m to {most.TotalHours:0}h, such as 90m, but it is '{text}'.");
+                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a duration from {least.TotalMinutes:0}m to {most.TotalHours:0}h, such as 90m, but it is '{text}'.");
         }
 
-        public DateTimeOffset? QueryTime(string name)
+        public DateTimeOffset? GetQueryTime(string name)
         {
-            if (http.QueryText(name) is not { Length: > 0 } text)
+            if (http.GetQueryText(name) is not { Length: > 0 } text)
                 return null;
             if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
                 return time;
             return decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) && seconds < 100_000_000_000
                 ? DateTimeOffset.UnixEpoch + TimeSpan.FromTicks((long)(seconds * TimeSpan.TicksPerSecond))
-                : throw ApiProblemFactory.InvalidRequest($"'{name}' must be a time such as 2026-01-31T12:00:00Z, or seconds since 1970, but it is '{text}'.");
+                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a time such as 2026-01-31T12:00:00Z, or seconds since 1970, but it is '{text}'.");
         }
 
         /// <summary>Who sent the request, on a route that needs credentials.</summary>
         public Caller Caller => http.Features.GetRequiredFeature<Caller>();
 
-        public bool WantsEvents => http.QueryFlag("watch") ||
+        public bool WantsEvents => http.GetQueryFlag("watch") ||
             http.Request.Headers.Accept.Any(a => a?.Contains("text/event-stream", StringComparison.OrdinalIgnoreCase) == true);
 
         /// <summary>The revision from which a watch resumes; null when it starts with the list.</summary>
-        public ClusterRevision? ResumesAfter => http.LastEvent ?? RevisionIn(http.QueryText("since"));
+        public ClusterRevision? ResumesAfter => http.LastEvent ?? ParseRevision(http.GetQueryText("since"));
 
         /// <summary>The last revision that an interrupted watch received; null for a new watch.</summary>
-        public ClusterRevision? LastEvent => RevisionIn(http.Request.Headers["Last-Event-ID"].ToString());
+        public ClusterRevision? LastEvent => ParseRevision(http.Request.Headers["Last-Event-ID"].ToString());
     }
 
-    private static ClusterRevision? RevisionIn(string? text)
+    private static ClusterRevision? ParseRevision(string? text)
     {
         if (text is null or "")
             return null;
         return ClusterRevision.TryParse(text, out var revision)
             ? revision
-            : throw ApiProblemFactory.InvalidRequest($"'{text}' is not a valid revision. Use a revision that the API returned in a list or an event.");
+            : throw ApiProblemFactory.CreateInvalidRequest($"'{text}' is not a valid revision. Use a revision that the API returned in a list or an event.");
     }
 
     /// <summary>
@@ -96,28 +96,28 @@ internal static class RequestParser
     public static T Read<T>(ReadOnlyMemory<byte> body)
     {
         if (body.Length == 0)
-            throw ApiProblemFactory.InvalidRequest("The request body is empty; expected JSON.");
+            throw ApiProblemFactory.CreateInvalidRequest("The request body is empty; expected JSON.");
         var type = (JsonTypeInfo<T>)Strict.GetTypeInfo(typeof(T));
         try
         {
             var read = JsonSerializer.Deserialize(body.Span, type);
-            if (FaultOf(body, type) is { } fault)
-                throw ApiProblemFactory.InvalidRequest(fault);
-            return read ?? throw ApiProblemFactory.InvalidRequest("The body is null.");
+            if (FindBodyError(body, type) is { } fault)
+                throw ApiProblemFactory.CreateInvalidRequest(fault);
+            return read ?? throw ApiProblemFactory.CreateInvalidRequest("The body is null.");
         }
         catch (JsonException refused) when (refused.Path?.Length > 2 && refused.Message.Contains(UnknownMember, StringComparison.Ordinal))
         {
             var known = string.Join(", ", type.Properties.Select(p => p.Name));
-            throw ApiProblemFactory.InvalidRequest($"Unknown field '{refused.Path[2..]}' in the request body. Fields: {known}.");
+            throw ApiProblemFactory.CreateInvalidRequest($"Unknown field '{refused.Path[2..]}' in the request body. Fields: {known}.");
         }
-        catch (JsonException) when (FaultOf(body, type) is { } fault)
+        catch (JsonException) when (FindBodyError(body, type) is { } fault)
         {
-            throw ApiProblemFactory.InvalidRequest(fault);
+            throw ApiProblemFactory.CreateInvalidRequest(fault);
         }
     }
 
     /// <returns>Null when its content is valid, or when it is not JSON at all.</returns>
-    private static string? FaultOf(ReadOnlyMemory<byte> body, JsonTypeInfo type)
+    private static string? FindBodyError(ReadOnlyMemory<byte> body, JsonTypeInfo type)
     {
         try
         {
@@ -130,7 +130,7 @@ internal static class RequestParser
         }
     }
 
-    private static string OneOf(string name, StringValues values) => values.Count == 1
+    private static string GetSingleValue(string name, StringValues values) => values.Count == 1
         ? values.ToString()
-        : throw ApiProblemFactory.InvalidRequest($"'{name}' is set {values.Count} times: set it once.");
+        : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' is set {values.Count} times: set it once.");
 }

@@ -30,7 +30,7 @@ internal sealed class ServerSentEventWriter(HttpResponse response)
     }
 
     /// <summary>Keeps the connection alive, and tells the client the current revision even if nothing relevant changed.</summary>
-    public async Task KeepAliveAsync(ClusterRevision at, CancellationToken ct)
+    public async Task SendKeepAliveAsync(ClusterRevision at, CancellationToken ct)
     {
         await response.WriteAsync($": alive\nid: {at}\n\n", ct);
         await FlushAsync(ct);

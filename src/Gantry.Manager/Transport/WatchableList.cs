@@ -23,11 +23,11 @@ internal sealed record WatchableList<T>(
     public Func<Snapshot, T, Caller, T?>? PartFor { get; init; }
 
     /// <exception cref="ApiProblemException">The caller may see nothing of it.</exception>
-    public WatchableList<T> For(Caller caller)
+    public WatchableList<T> FilterForCaller(Caller caller)
     {
         if (caller.Access >= AccessLevel.Read && (caller.Stack is null || PartFor is null))
             return this;
-        var partFor = PartFor ?? throw ApiProblemFactory.Forbidden($"{caller.Name} only has access to the stacks {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))}, but this list covers the whole cluster.");
+        var partFor = PartFor ?? throw ApiProblemFactory.CreateForbidden($"{caller.Name} only has access to the stacks {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))}, but this list covers the whole cluster.");
         return this with
         {
             List = state => List(state).Select(item => partFor(state, item, caller)).OfType<T>(),

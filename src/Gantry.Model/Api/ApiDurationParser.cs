@@ -18,7 +18,7 @@ public static class ApiDurationParser
             if (digits <= 0 || digits > 9)
                 return false;
             var unitLength = rest[digits..].StartsWith("ms") ? 2 : 1;
-            if (UnitOf(rest.Slice(digits, unitLength)) is not { } unit)
+            if (ParseUnit(rest.Slice(digits, unitLength)) is not { } unit)
                 return false;
             var amount = int.Parse(rest[..digits], CultureInfo.InvariantCulture);
             if (amount > (Longest - span) / unit)
@@ -30,7 +30,7 @@ public static class ApiDurationParser
         return text.Length > 0;
     }
 
-    private static TimeSpan? UnitOf(ReadOnlySpan<char> unit) => unit switch
+    private static TimeSpan? ParseUnit(ReadOnlySpan<char> unit) => unit switch
     {
         "ms" => TimeSpan.FromMilliseconds(1),
         "s" => TimeSpan.FromSeconds(1),

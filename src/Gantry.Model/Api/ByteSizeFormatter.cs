@@ -6,7 +6,7 @@ public static class ByteSizeFormatter
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 
     /// <summary>Formats a size with three significant digits: <c>512MiB</c>, <c>1.94GiB</c>.</summary>
-    public static string Text(long bytes)
+    public static string Format(long bytes)
     {
         double value = bytes;
         var unit = 0;

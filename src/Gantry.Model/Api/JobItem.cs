@@ -24,6 +24,6 @@ public sealed record JobItem(
     DateTimeOffset? NextRun,
     JobRun? LastRun)
 {
-    /// <inheritdoc cref="CronSchedule.RunsAtClockChange"/>
+    /// <inheritdoc cref="CronSchedule.GetRunsAtClockChange"/>
     public IReadOnlyList<DateTimeOffset> ClockChangeRuns { get; init => field = value ?? []; } = [];
 }

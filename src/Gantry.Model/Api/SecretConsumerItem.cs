@@ -14,7 +14,7 @@ public sealed record SecretConsumerItem(ServiceId ServiceId, string Service, int
 {
     /// <summary>Identifies it in watched lists.</summary>
     [JsonIgnore]
-    public string Key => KeyOf(ServiceId, TaskId);
+    public string Key => FormatKey(ServiceId, TaskId);
 
-    public static string KeyOf(ServiceId service, TaskId? task) => $"{service}/{task}";
+    public static string FormatKey(ServiceId service, TaskId? task) => $"{service}/{task}";
 }

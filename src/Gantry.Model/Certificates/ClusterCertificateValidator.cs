@@ -6,7 +6,7 @@ namespace Gantry.Model.Certificates;
 public static class ClusterCertificateValidator
 {
     /// <returns>A new policy that the caller may modify, for example to set the required key usage or verification time.</returns>
-    public static X509ChainPolicy PolicyOf(X509Certificate2Collection authorities)
+    public static X509ChainPolicy CreatePolicy(X509Certificate2Collection authorities)
     {
         var policy = new X509ChainPolicy
         {

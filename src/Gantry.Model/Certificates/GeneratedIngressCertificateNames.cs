@@ -7,22 +7,22 @@ public static class GeneratedIngressCertificateNames
 {
     public const string Authority = "internal-ca";
 
-    public static string OfAcme(string host) => $"auto:{host}";
+    public static string GetAcmeName(string host) => $"auto:{host}";
 
-    public static string OfInternal(string host) => $"internal:{host}";
+    public static string GetInternalName(string host) => $"internal:{host}";
 
     /// <param name="directory">The ACME server.</param>
-    public static string OfAccount(Uri directory) => $"account:{directory}";
+    public static string GetAccountName(Uri directory) => $"account:{directory}";
 
     /// <returns>
     /// For each host of the route the certificates that it may show, the best one first. Until an ACME server has issued one,
     /// the cluster's own is better than none.
     /// </returns>
-    public static IEnumerable<(string Host, IReadOnlyList<string> Names)> For(IngressRoute route) => route.Tls switch
+    public static IEnumerable<(string Host, IReadOnlyList<string> Names)> GetCandidates(IngressRoute route) => route.Tls switch
     {
         null => [],
-        IngressTlsKeywords.Auto => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[OfAcme(h), OfInternal(h)])),
-        IngressTlsKeywords.Internal => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[OfInternal(h)])),
+        IngressTlsKeywords.Auto => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[GetAcmeName(h), GetInternalName(h)])),
+        IngressTlsKeywords.Internal => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[GetInternalName(h)])),
         var name => route.Hosts.DefaultIfEmpty("*").Select(h => (h, (IReadOnlyList<string>)[name])),
     };
 }

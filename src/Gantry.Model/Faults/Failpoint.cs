@@ -14,13 +14,13 @@ public static class Failpoint
     private static readonly string? Armed = Environment.GetEnvironmentVariable(Variable);
     private static int _passed;
 
-    public static void Pass(string name)
+    public static void Hit(string name)
     {
         if (Armed is not null)
-            PassArmed(name, Armed);
+            HitArmed(name, Armed);
     }
 
-    private static void PassArmed(string name, string armed)
+    private static void HitArmed(string name, string armed)
     {
         var parts = armed.Split(':', 2);
         var killAt = parts.Length == 2 && int.TryParse(parts[1], out var n) ? n : 1;

@@ -10,25 +10,25 @@ public sealed class IdGenerator
 
     private IdGenerator(Random? seeded) => _seeded = seeded;
 
-    public static IdGenerator Secure() => new(null);
+    public static IdGenerator CreateSecure() => new(null);
 
-    public static IdGenerator Seeded(int seed) => new(new Random(seed));
+    public static IdGenerator CreateSeeded(int seed) => new(new Random(seed));
 
-    public TaskId NextTask() => new(Next());
+    public TaskId CreateTaskId() => new(CreateId());
 
-    public ServiceId NextService() => new(Next());
+    public ServiceId CreateServiceId() => new(CreateId());
 
-    public NodeId NextNode() => new(Next());
+    public NodeId CreateNodeId() => new(CreateId());
 
-    public DeploymentId NextDeployment() => new(Next());
+    public DeploymentId CreateDeploymentId() => new(CreateId());
 
-    public JoinTokenId NextJoinToken() => new(Next());
+    public JoinTokenId CreateJoinTokenId() => new(CreateId());
 
-    public CredentialId NextCredential() => new(Next());
+    public CredentialId CreateCredentialId() => new(CreateId());
 
-    public ClusterId NextCluster() => new(Next());
+    public ClusterId CreateClusterId() => new(CreateId());
 
-    private RandomId Next()
+    private RandomId CreateId()
     {
         Span<byte> bytes = stackalloc byte[10];
         if (_seeded is null)

@@ -11,17 +11,17 @@ public static class StableHash
     private const ulong FnvPrime = 1099511628211;
 
     /// <summary>64-bit FNV-1a of the parts' UTF-16 code units with a separator, then mixed (source: splitmix64 finaliser).</summary>
-    public static ulong Of(string first, string second, int number)
+    public static ulong Compute(string first, string second, int number)
     {
         var hash = Add(Add(FnvOffset, first), second);
         return Mix(hash ^ (uint)number);
     }
 
-    public static ulong Of(string text) => Mix(Add(FnvOffset, text));
+    public static ulong Compute(string text) => Mix(Add(FnvOffset, text));
 
-    public static string Sha256Hex(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));
+    public static string ComputeSha256Hex(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));
 
-    public static string Sha256Hex(string text) => Sha256Hex(Encoding.UTF8.GetBytes(text));
+    public static string ComputeSha256Hex(string text) => ComputeSha256Hex(Encoding.UTF8.GetBytes(text));
 
     private static ulong Add(ulong hash, string text)
     {

@@ -40,16 +40,16 @@ public sealed record IngressBackendService(string Stack, string Service, IReadOn
     /// <summary>Requests wait until it is resumed.</summary>
     public bool IsPaused { get; init; }
 
-    /// <summary>During an update that changes the port of a route: the ports of the old tasks, by <see cref="KeyOf"/>. Null: there are none.</summary>
+    /// <summary>During an update that changes the port of a route: the ports of the old tasks, by <see cref="FormatKey"/>. Null: there are none.</summary>
     public IReadOnlyDictionary<string, int>? EarlierPorts { get; init; }
 
     /// <summary>The full names of the services that its <see cref="ForwardAuthPolicy"/>s ask, by the name in their address. Null: none.</summary>
     public IReadOnlyDictionary<string, string>? AuthServices { get; init; }
 
-    public static string KeyOf(string backend, IngressRoute route) => $"{backend} {route.Claims.First()}";
+    public static string FormatKey(string backend, IngressRoute route) => $"{backend} {route.Claims.First()}";
 
     /// <summary>The port on which one of <see cref="Backends"/> answers a route.</summary>
-    public int PortOf(string backend, IngressRoute route) => EarlierPorts?.GetValueOrDefault(KeyOf(backend, route), route.Port) ?? route.Port;
+    public int GetPort(string backend, IngressRoute route) => EarlierPorts?.GetValueOrDefault(FormatKey(backend, route), route.Port) ?? route.Port;
 }
 
 /// <summary>A certificate in the ingress configuration.</summary>
@@ -87,17 +87,17 @@ public sealed record IngressBasicAuthSecret(string Secret, int Version)
 public sealed record IngressPortConflict(int Port, string Service);
 
 /// <summary>The status that a node's ingress reports to its worker.</summary>
-/// <param name="Config"><see cref="HashOf"/> the configuration in effect; empty: none yet.</param>
-/// <param name="Program"><see cref="ProgramOf"/> its executable.</param>
+/// <param name="Config"><see cref="ComputeHash"/> the configuration in effect; empty: none yet.</param>
+/// <param name="Program"><see cref="GetProgramIdentity"/> its executable.</param>
 public sealed record IngressStatus(string Config, string Program)
 {
     public IReadOnlyList<ServiceIngressTraffic> Traffic { get; init => field = value ?? []; } = [];
 
     /// <param name="config">As sent.</param>
-    public static string HashOf(ReadOnlySpan<byte> config) => Convert.ToHexStringLower(SHA256.HashData(config));
+    public static string ComputeHash(ReadOnlySpan<byte> config) => Convert.ToHexStringLower(SHA256.HashData(config));
 
     /// <summary>Distinguishes one build of a program from another at the same path.</summary>
-    public static string ProgramOf(string path)
+    public static string GetProgramIdentity(string path)
     {
         var file = new FileInfo(path);
         return file.Exists ? $"{path} {file.Length} {file.LastWriteTimeUtc.Ticks}" : path;

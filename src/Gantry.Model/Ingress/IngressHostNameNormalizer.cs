@@ -16,8 +16,8 @@ public static partial class IngressHostNameNormalizer
     public static bool IsWildcard(string host) => host.StartsWith("*.", StringComparison.Ordinal);
 
     /// <param name="host">Normalized. A name, an IPv4 address, or <c>*.</c> before a name.</param>
-    public static bool IsValid(string host) => host.Length <= LongestName && Pattern().IsMatch(host);
+    public static bool IsValid(string host) => host.Length <= LongestName && SyntaxRegex().IsMatch(host);
 
     [GeneratedRegex(@"\A(\*\.)?[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?(\.[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?)*\z")]
-    private static partial Regex Pattern();
+    private static partial Regex SyntaxRegex();
 }

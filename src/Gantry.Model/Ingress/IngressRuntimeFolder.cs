@@ -35,7 +35,7 @@ public sealed record IngressRuntimeFolder(string Path)
     /// <summary>Locked by the process that has the UDP port.</summary>
     public string Http3Lock => System.IO.Path.Combine(Path, "http3.lock");
 
-    public string SocketOf(int process) => System.IO.Path.Combine(Path, $"control.{process}");
+    public string GetSocketPath(int process) => System.IO.Path.Combine(Path, $"control.{process}");
 
     /// <summary>Whether an ingress supervisor is running.</summary>
     public bool IsKept
@@ -62,7 +62,7 @@ public sealed record IngressRuntimeFolder(string Path)
     public int? Keeper => IsKept && int.TryParse(File.ReadAllText(ProcessId), out var id) ? id : null;
 
     /// <summary>Atomically points a link to another target.</summary>
-    public static void Link(string link, string target)
+    public static void ReplaceLink(string link, string target)
     {
         var draft = $"{link}.{Environment.ProcessId}.new";
         File.Delete(draft);

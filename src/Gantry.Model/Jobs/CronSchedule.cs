@@ -34,7 +34,7 @@ public sealed class CronSchedule
     public static CronSchedule? TryParse(string schedule, string? timeZone) =>
         ParseExpression(schedule) is { } expression && FindZone(timeZone) is { } zone ? new CronSchedule(expression, zone) : null;
 
-    public static CronSchedule? Of(CronPolicy policy) => TryParse(policy.Schedule, policy.TimeZone);
+    public static CronSchedule? FromPolicy(CronPolicy policy) => TryParse(policy.Schedule, policy.TimeZone);
 
     /// <param name="timeZone">Null for UTC.</param>
     /// <returns>Null when the machine does not know it.</returns>
@@ -42,21 +42,21 @@ public sealed class CronSchedule
         timeZone is null ? TimeZoneInfo.Utc : TimeZoneInfo.TryFindSystemTimeZoneById(timeZone, out var zone) ? zone : null;
 
     /// <returns>The first time after the given one, in the schedule's zone; null when there is none.</returns>
-    public DateTimeOffset? Next(DateTimeOffset after) => _expression.GetNextOccurrence(after, _zone);
+    public DateTimeOffset? GetNextOccurrence(DateTimeOffset after) => _expression.GetNextOccurrence(after, _zone);
 
     /// <returns>The last time after <paramref name="after"/> and not later than <paramref name="until"/>; null when there is none.</returns>
-    public DateTimeOffset? Last(DateTimeOffset after, DateTimeOffset until)
+    public DateTimeOffset? GetLastOccurrence(DateTimeOffset after, DateTimeOffset until)
     {
-        if (Next(after) is not { } first || first > until)
+        if (GetNextOccurrence(after) is not { } first || first > until)
             return null;
         foreach (var window in Windows)
         {
             var from = until - after > window ? until - window : after;
-            if (Next(from) is { } found && found <= until)
-                return LastFrom(found, until);
+            if (GetNextOccurrence(from) is { } found && found <= until)
+                return FindLastFrom(found, until);
         }
 
-        return LastFrom(first, until);
+        return FindLastFrom(first, until);
     }
 
     /// <summary>
@@ -64,21 +64,21 @@ public sealed class CronSchedule
     /// schedule.
     /// </summary>
     /// <returns>Empty if no run is affected.</returns>
-    public IReadOnlyList<DateTimeOffset> RunsAtClockChange(DateTimeOffset now)
+    public IReadOnlyList<DateTimeOffset> GetRunsAtClockChange(DateTimeOffset now)
     {
-        if (ChangeAfter(now) is not { } change)
+        if (FindNextOffsetChange(now) is not { } change)
             return [];
         var (before, after) = (change.ToOffset(_zone.GetUtcOffset(change.AddSeconds(-1))).DateTime, change.ToOffset(_zone.GetUtcOffset(change)).DateTime);
         var (first, end) = ((before < after ? before : after).AddHours(-1), (before < after ? after : before).AddHours(1));
-        var runs = RunsBetween(change, first, end);
+        var runs = GetRunsBetween(change, first, end);
 
         // In UTC no clock changes.
-        var scheduled = new CronSchedule(_expression, TimeZoneInfo.Utc).RunsBetween(new DateTimeOffset(first, TimeSpan.Zero), first, end);
+        var scheduled = new CronSchedule(_expression, TimeZoneInfo.Utc).GetRunsBetween(new DateTimeOffset(first, TimeSpan.Zero), first, end);
         return runs.Count > MostTold || runs.Select(r => r.TimeOfDay).SequenceEqual(scheduled.Select(r => r.TimeOfDay)) ? [] : runs;
     }
 
     /// <returns>The minute at which the zone's offset changes; null if that is more than two weeks away.</returns>
-    private DateTimeOffset? ChangeAfter(DateTimeOffset now)
+    private DateTimeOffset? FindNextOffsetChange(DateTimeOffset now)
     {
         var offset = _zone.GetUtcOffset(now);
         var day = Enumerable.Range(1, 14).Select(d => now.AddDays(d)).Cast<DateTimeOffset?>().FirstOrDefault(d => _zone.GetUtcOffset(d!.Value) != offset);
@@ -99,10 +99,10 @@ public sealed class CronSchedule
 
     /// <param name="around">An instant near the two.</param>
     /// <param name="first">On the wall clock, as <paramref name="end"/>.</param>
-    private List<DateTimeOffset> RunsBetween(DateTimeOffset around, DateTime first, DateTime end)
+    private List<DateTimeOffset> GetRunsBetween(DateTimeOffset around, DateTime first, DateTime end)
     {
         List<DateTimeOffset> runs = [];
-        for (var run = Next(around.AddHours(-4)); run < around.AddHours(4) && runs.Count <= MostTold; run = Next(run.Value))
+        for (var run = GetNextOccurrence(around.AddHours(-4)); run < around.AddHours(4) && runs.Count <= MostTold; run = GetNextOccurrence(run.Value))
         {
             if (run.Value.DateTime >= first && run.Value.DateTime < end)
                 runs.Add(run.Value);
@@ -111,9 +111,9 @@ public sealed class CronSchedule
         return runs;
     }
 
-    private DateTimeOffset LastFrom(DateTimeOffset found, DateTimeOffset until)
+    private DateTimeOffset FindLastFrom(DateTimeOffset found, DateTimeOffset until)
     {
-        while (Next(found) is { } later && later <= until)
+        while (GetNextOccurrence(found) is { } later && later <= until)
             found = later;
         return found;
     }

@@ -10,7 +10,7 @@ public sealed record ContainerPort(int Port, string Protocol, string? Name = nul
 {
     /// <summary>Reads <c>PORT[-PORT][/PROTOCOL]</c>, as in <c>expose</c>.</summary>
     /// <returns>Null for a range, which only specifies where a container may listen.</returns>
-    public static ContainerPort? Exposed(string text)
+    public static ContainerPort? ParseExposed(string text)
     {
         var parts = text.Split('/');
         return int.TryParse(parts[0], CultureInfo.InvariantCulture, out var port) ? new ContainerPort(port, parts.Length > 1 ? parts[1] : "tcp") : null;

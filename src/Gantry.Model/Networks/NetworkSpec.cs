@@ -34,7 +34,7 @@ public sealed record NetworkSpec(string Name, bool External = false)
     /// <summary>Containers also get an IPv6 address, and names have AAAA records.</summary>
     public bool EnableIpv6 { get; init; }
 
-    /// <summary>Set by the file. CIDR; null: see <see cref="Ipv6SubnetIn"/>.</summary>
+    /// <summary>Set by the file. CIDR; null: see <see cref="GetIpv6Subnet"/>.</summary>
     public string? Ipv6Subnet { get; init; }
 
     /// <summary>Within <see cref="Ipv6Subnet"/>.</summary>
@@ -46,7 +46,7 @@ public sealed record NetworkSpec(string Name, bool External = false)
 
     /// <summary>The IPv6 subnet on all nodes: the file's, or a unique local one (RFC 4193) that follows from the names. CIDR.</summary>
     /// <returns>Null without <see cref="EnableIpv6"/>.</returns>
-    public string? Ipv6SubnetIn(string clusterId)
+    public string? GetIpv6Subnet(string clusterId)
     {
         if (!EnableIpv6 || Ipv6Subnet is not null)
             return EnableIpv6 ? Ipv6Subnet : null;

@@ -7,32 +7,32 @@ namespace Gantry.Model.Networks;
 /// <summary>Arithmetic with the subnets of networks, IPv4 and IPv6 alike.</summary>
 public static class NetworkSubnetCalculator
 {
-    /// <summary>As many as <see cref="NodeSubnetCalculator.VirtualOf"/> has, so that each virtual IPv4 address has an IPv6 one.</summary>
+    /// <summary>As many as <see cref="NodeSubnetCalculator.GetVirtualRange"/> has, so that each virtual IPv4 address has an IPv6 one.</summary>
     private const int VirtualBits = 32 - NodeSubnetCalculator.PrefixLength;
 
     /// <param name="written">
     /// The gateway reported by the engine for a foreign network, or set by the file; null when there is neither.
     /// </param>
-    public static IPAddress GatewayOf(IPNetwork range, string? written) =>
-        written is null ? GatewayOf(range) : IPAddress.Parse(written);
+    public static IPAddress GetGateway(IPNetwork range, string? written) =>
+        written is null ? GetGateway(range) : IPAddress.Parse(written);
 
     /// <summary>
     /// The first address of the range belongs to the bridge: it is the containers' gateway, and the address of the
     /// cluster's DNS server.
     /// </summary>
-    public static IPAddress GatewayOf(IPNetwork range) => range.AddressAt(1);
+    public static IPAddress GetGateway(IPNetwork range) => range.GetAddressAt(1);
 
     /// <summary>The end of an IPv6 subnet, whose addresses stand for services.</summary>
     /// <returns>Null for IPv4, and for a subnet smaller than a /112.</returns>
-    public static IPNetwork? VirtualRangeOf(IPNetwork subnet) =>
-        subnet.BaseAddress.IsIpv6() && subnet.HostBits() >= VirtualBits + 2 ? RangeAt(subnet.AddressAt(subnet.Size() - (1u << VirtualBits)), VirtualBits) : null;
+    public static IPNetwork? GetVirtualRange(IPNetwork subnet) =>
+        subnet.BaseAddress.IsIpv6() && subnet.GetHostBits() >= VirtualBits + 2 ? CreateRange(subnet.GetAddressAt(subnet.GetSize() - (1u << VirtualBits)), VirtualBits) : null;
 
     /// <summary>The virtual IPv6 address of the service that has a virtual IPv4 address.</summary>
     /// <returns>Null if the subnet has no room for any.</returns>
-    public static IPAddress? VirtualAddressIn(IPNetwork subnet, IPAddress ipv4) => VirtualRangeOf(subnet)?.AddressAt(NumberOf(ipv4) % (1u << VirtualBits));
+    public static IPAddress? GetVirtualAddress(IPNetwork subnet, IPAddress ipv4) => GetVirtualRange(subnet)?.GetAddressAt(ToNumber(ipv4) % (1u << VirtualBits));
 
     /// <param name="one">CIDR, like <paramref name="other"/>.</param>
-    public static bool Overlap(string one, string other) => IPNetwork.Parse(one).Overlaps(IPNetwork.Parse(other));
+    public static bool Overlaps(string one, string other) => IPNetwork.Parse(one).Overlaps(IPNetwork.Parse(other));
 
     public static bool Overlaps(this IPNetwork one, IPNetwork other) => one.Contains(other.BaseAddress) || other.Contains(one.BaseAddress);
 
@@ -50,24 +50,24 @@ public static class NetworkSubnetCalculator
     public static string JoinHostPort(string host, int port) => IsIpv6(host) ? $"[{host}]:{port}" : $"{host}:{port}";
 
     /// <summary>The number of bits after the prefix.</summary>
-    public static int HostBits(this IPNetwork range) => BitsOf(range.BaseAddress) - range.PrefixLength;
+    public static int GetHostBits(this IPNetwork range) => GetBitLength(range.BaseAddress) - range.PrefixLength;
 
     /// <summary>The number of addresses.</summary>
-    public static UInt128 Size(this IPNetwork range) => UInt128.One << Math.Min(127, range.HostBits());
+    public static UInt128 GetSize(this IPNetwork range) => UInt128.One << Math.Min(127, range.GetHostBits());
 
     /// <param name="index">Counts from the range's first address, which is 0.</param>
-    public static IPAddress AddressAt(this IPNetwork range, UInt128 index)
+    public static IPAddress GetAddressAt(this IPNetwork range, UInt128 index)
     {
         Span<byte> bytes = stackalloc byte[16];
-        BinaryPrimitives.WriteUInt128BigEndian(bytes, NumberOf(range.BaseAddress) + index);
+        BinaryPrimitives.WriteUInt128BigEndian(bytes, ToNumber(range.BaseAddress) + index);
         return new IPAddress(range.BaseAddress.IsIpv6() ? bytes : bytes[12..]);
     }
 
     /// <returns>The range in equal parts, in order. There may be too many to list.</returns>
     public static IEnumerable<IPNetwork> Split(this IPNetwork range, int hostBits)
     {
-        for (UInt128 first = 0; first < range.Size(); first += UInt128.One << hostBits)
-            yield return RangeAt(range.AddressAt(first), hostBits);
+        for (UInt128 first = 0; first < range.GetSize(); first += UInt128.One << hostBits)
+            yield return CreateRange(range.GetAddressAt(first), hostBits);
     }
 
     /// <returns>The remainder of the range after removing some addresses, in order.</returns>
@@ -76,17 +76,17 @@ public static class NetworkSubnetCalculator
         var inside = addresses.Where(range.Contains).ToList();
         if (inside.Count == 0)
             return [range];
-        return range.HostBits() == 0 ? [] : range.Split(range.HostBits() - 1).SelectMany(half => half.Without(inside));
+        return range.GetHostBits() == 0 ? [] : range.Split(range.GetHostBits() - 1).SelectMany(half => half.Without(inside));
     }
 
-    public static IPNetwork RangeAt(IPAddress first, int hostBits) => new(first, BitsOf(first) - hostBits);
+    public static IPNetwork CreateRange(IPAddress first, int hostBits) => new(first, GetBitLength(first) - hostBits);
 
     /// <summary>The addresses of a subnet that no container gets: its own, the gateway's, the broadcast address, and those that the file reserves.</summary>
-    public static IEnumerable<IPAddress> ReservedIn(IPNetwork subnet, IpamSpec? rules) =>
-        [subnet.BaseAddress, GatewayOf(subnet, rules?.Gateway), subnet.AddressAt(subnet.Size() - 1), .. (rules?.Reserved.Values ?? []).Select(IPAddress.Parse)];
+    public static IEnumerable<IPAddress> GetReservedAddresses(IPNetwork subnet, IpamSpec? rules) =>
+        [subnet.BaseAddress, GetGateway(subnet, rules?.Gateway), subnet.GetAddressAt(subnet.GetSize() - 1), .. (rules?.Reserved.Values ?? []).Select(IPAddress.Parse)];
 
-    private static int BitsOf(IPAddress address) => address.IsIpv6() ? 128 : 32;
+    private static int GetBitLength(IPAddress address) => address.IsIpv6() ? 128 : 32;
 
-    private static UInt128 NumberOf(IPAddress address) =>
+    private static UInt128 ToNumber(IPAddress address) =>
         address.IsIpv6() ? BinaryPrimitives.ReadUInt128BigEndian(address.GetAddressBytes()) : BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes());
 }

@@ -12,16 +12,16 @@ public static class NodeSubnetCalculator
 
     /// <param name="pool">CIDR, IPv4.</param>
     /// <param name="nodeIndex"><c>Node.Index</c>.</param>
-    public static IPNetwork Of(string pool, int nodeIndex) =>
-        new(IPNetwork.Parse(pool).AddressAt((uint)nodeIndex << (32 - PrefixLength)), PrefixLength);
+    public static IPNetwork GetNodeRange(string pool, int nodeIndex) =>
+        new(IPNetwork.Parse(pool).GetAddressAt((uint)nodeIndex << (32 - PrefixLength)), PrefixLength);
 
     /// <summary>The address at which a node itself takes part in the mesh.</summary>
-    public static IPAddress OwnAddress(IPNetwork range) => range.AddressAt(range.Size() - OwnFromEnd);
+    public static IPAddress GetNodeAddress(IPNetwork range) => range.GetAddressAt(range.GetSize() - OwnFromEnd);
 
     /// <summary>
     /// The range of virtual addresses, each of which stands for the replicas of a service: the last part of the pool, which no
     /// node gets. Null for a pool of less than four parts.
     /// </summary>
-    public static IPNetwork? VirtualOf(string pool) =>
-        PrefixLength - IPNetwork.Parse(pool).PrefixLength is >= 2 and var bits ? Of(pool, (1 << bits) - 1) : null;
+    public static IPNetwork? GetVirtualRange(string pool) =>
+        PrefixLength - IPNetwork.Parse(pool).PrefixLength is >= 2 and var bits ? GetNodeRange(pool, (1 << bits) - 1) : null;
 }

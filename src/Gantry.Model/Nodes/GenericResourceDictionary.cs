@@ -24,7 +24,7 @@ public sealed class GenericResourceDictionary : IReadOnlyDictionary<string, long
     public long this[string key] => _counts.GetValueOrDefault(key);
 
     /// <summary>Amounts of a kind that is listed twice are added.</summary>
-    public static GenericResourceDictionary Of(IEnumerable<(string Kind, long Count)> counts)
+    public static GenericResourceDictionary Create(IEnumerable<(string Kind, long Count)> counts)
     {
         var sums = new SortedDictionary<string, long>(StringComparer.Ordinal);
         foreach (var (kind, count) in counts)

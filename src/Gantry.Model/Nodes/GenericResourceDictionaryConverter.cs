@@ -18,7 +18,7 @@ public sealed class GenericResourceDictionaryConverter : JsonConverter<GenericRe
             counts.Add((kind, reader.GetInt64()));
         }
 
-        return GenericResourceDictionary.Of(counts);
+        return GenericResourceDictionary.Create(counts);
     }
 
     public override void Write(Utf8JsonWriter writer, GenericResourceDictionary value, JsonSerializerOptions options)

@@ -8,7 +8,7 @@ public sealed record ImageInventory(NodeId NodeId, IReadOnlyList<NodeImage> Imag
 {
     public NodeImage? Find(string image)
     {
-        var name = ImageReferenceParser.Familiar(image);
+        var name = ImageReferenceParser.ToFamiliarName(image);
         return Images.FirstOrDefault(i => i.Is(name));
     }
 }

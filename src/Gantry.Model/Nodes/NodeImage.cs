@@ -17,6 +17,6 @@ public sealed record NodeImage(string Id, long Bytes)
     public string Identity => Digests is [var digest, ..] ? digest : Id;
 
     /// <summary>Whether the engine would find this image by the name or id.</summary>
-    /// <param name="familiar">See <see cref="ImageReferenceParser.Familiar"/>.</param>
+    /// <param name="familiar">See <see cref="ImageReferenceParser.ToFamiliarName"/>.</param>
     public bool Is(string familiar) => Id == familiar || Tags.Contains(familiar) || Digests.Contains(familiar);
 }

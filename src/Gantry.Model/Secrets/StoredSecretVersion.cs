@@ -21,7 +21,7 @@ public sealed record StoredSecretVersion(SecretKind Kind, string Name, int Versi
 
     byte[] IEncryptedObject.Ciphertext => Sealed;
 
-    string IEncryptedObject.Description => $"version {Version} of the {SecretKindNames.Of(Kind)} {Name}";
+    string IEncryptedObject.Description => $"version {Version} of the {SecretKindNames.Format(Kind)} {Name}";
 
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
         this with { Sealed = ciphertext, Fingerprint = fingerprint };

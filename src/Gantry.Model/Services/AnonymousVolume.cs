@@ -23,7 +23,7 @@ public static class AnonymousVolume
     public static string GetNameTemplate(string service, string path)
     {
         var letters = string.Concat(path.Trim('/').Take(MaxPathLetters).Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-'));
-        return $"{service}.{VolumeNameTemplate.Slot}.{letters}-{StableHash.Sha256Hex(path)[..HashLetters]}";
+        return $"{service}.{VolumeNameTemplate.Slot}.{letters}-{StableHash.ComputeSha256Hex(path)[..HashLetters]}";
     }
 
     /// <summary>Returns how to create it, with the template as its name.</summary>

@@ -81,7 +81,7 @@ public sealed record BuildSpec(string Context)
     public string? Sbom { get; init; }
 
     /// <summary>The service whose image is used as an additional context (<c>service:NAME</c>); null for other contexts.</summary>
-    public static string? ServiceOf(string context) => context.StartsWith(ServicePrefix, StringComparison.Ordinal) ? context[ServicePrefix.Length..] : null;
+    public static string? GetContextService(string context) => context.StartsWith(ServicePrefix, StringComparison.Ordinal) ? context[ServicePrefix.Length..] : null;
 }
 
 /// <summary>A secret that build steps may read; it is not stored in any layer of the image.</summary>

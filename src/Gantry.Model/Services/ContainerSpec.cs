@@ -122,12 +122,12 @@ public sealed record ContainerSpec(string Image)
     public IReadOnlyList<SecretOrConfigMount> Configs { get; init => field = value ?? []; } = [];
 
     /// <summary>The secrets or configs whose values the cluster stores: all but those from a plug-in.</summary>
-    public IEnumerable<SecretOrConfigMount> GrantsOf(SecretKind kind) => kind == SecretKind.Config ? Configs : Secrets.Where(g => g.Driver is null);
+    public IEnumerable<SecretOrConfigMount> GetGrants(SecretKind kind) => kind == SecretKind.Config ? Configs : Secrets.Where(g => g.Driver is null);
 
     public IReadOnlyList<NetworkAttachment> Networks { get; init => field = value ?? []; } = [];
 
     /// <summary>The addresses, IPv4 and IPv6, that the file fixes for the container.</summary>
-    public IEnumerable<(string Network, string Address)> FixedAddresses() =>
+    public IEnumerable<(string Network, string Address)> GetFixedAddresses() =>
         from attachment in Networks
         from address in new[] { attachment.Ipv4Address, attachment.Ipv6Address }
         where address is not null
@@ -180,7 +180,7 @@ public sealed record ContainerSpec(string Image)
     public TimeSpan EffectiveStopGracePeriod => StopGracePeriod ?? DefaultStopGracePeriod;
 
     /// <returns>The full names of the named volumes that it mounts; a <see cref="Volumes.VolumeNameTemplate"/> is not expanded.</returns>
-    public IEnumerable<string> VolumeNames() => Mounts.Where(m => m.Type is MountType.Volume).Select(m => m.Source).OfType<string>();
+    public IEnumerable<string> GetVolumeNames() => Mounts.Where(m => m.Type is MountType.Volume).Select(m => m.Source).OfType<string>();
 
     /// <summary>Returns the images that a node needs besides <see cref="Image"/>, as the file names them.</summary>
     public IEnumerable<string> GetAuxiliaryImages() =>
@@ -190,7 +190,7 @@ public sealed record ContainerSpec(string Image)
     public IEnumerable<string> GetImages() => GetAuxiliaryImages().Prepend(Image);
 
     /// <param name="volume">Full name.</param>
-    public bool MountsVolume(string volume) => VolumeNames().Any(name => Volumes.VolumeNameTemplate.Matches(name, volume));
+    public bool MountsVolume(string volume) => GetVolumeNames().Any(name => Volumes.VolumeNameTemplate.Matches(name, volume));
 }
 
 /// <summary>The engine's log driver and its options.</summary>

@@ -23,47 +23,47 @@ public static class HostPrivilegeDetector
     /// Whether a volume is more than a folder of the engine or a tmpfs. Everything else that the local driver mounts is on the node or on
     /// a machine that the node can reach: a bind, an overlay, NFS. Other drivers are programs on the node.
     /// </summary>
-    public static bool ReachesOut(VolumeSpec volume) => volume.Driver != "local" || (volume.Options.Count > 0 && !IsTmpfs(volume.Options));
+    public static bool HasHostAccess(VolumeSpec volume) => volume.Driver != "local" || (volume.Options.Count > 0 && !IsTmpfs(volume.Options));
 
     /// <summary>Whether a network is more than a bridge that Gantry sets up: other drivers and options attach it to the node's own interfaces.</summary>
-    public static bool ReachesOut(NetworkSpec network) => !network.IsBridge || network.Options.Count > 0;
+    public static bool HasHostAccess(NetworkSpec network) => !network.IsBridge || network.Options.Count > 0;
 
     /// <returns>One for each field that asks for such access.</returns>
-    public static IEnumerable<Privilege> Of(ContainerSpec container) =>
+    public static IEnumerable<Privilege> Detect(ContainerSpec container) =>
     [
         .. container.Mounts.Where(m => m.Type is MountType.Bind)
-            .Select(m => Privilege.Of($"volumes: {m.Source} of the node", "volumes", $"{m.Source}:{(m is { ReadOnly: true, Recursive: not "writable" } ? "ro" : "rw")}")),
-        .. Fields(container),
-        .. OfNamespaces(container.Namespaces),
-        .. container.CapAdd.Where(c => !UsualCapabilities.Contains(Bare(c))).Select(c => Privilege.Of($"cap_add: {c}", "cap_add", Bare(c).ToUpperInvariant())),
-        .. container.SecurityOpt.Where(o => !o.StartsWith("no-new-privileges", StringComparison.Ordinal)).Select(o => Privilege.Of("security_opt", o)),
-        .. container.Sysctls.Keys.Where(k => !k.StartsWith("net.", StringComparison.Ordinal)).Select(k => Privilege.Of("sysctls", k)),
-        .. container.Devices?.Mapped.Select(d => Privilege.Of("devices", d.Source)) ?? [],
-        .. container.Devices?.CgroupRules.Select(r => Privilege.Of("device_cgroup_rules", r)) ?? [],
-        .. container.Devices?.Requests.Select(r => Privilege.Of($"devices: of driver {r.Driver ?? "any"}", "devices.driver", r.Driver ?? "any")) ?? [],
+            .Select(m => Privilege.Create($"volumes: {m.Source} of the node", "volumes", $"{m.Source}:{(m is { ReadOnly: true, Recursive: not "writable" } ? "ro" : "rw")}")),
+        .. InspectFields(container),
+        .. InspectNamespaces(container.Namespaces),
+        .. container.CapAdd.Where(c => !UsualCapabilities.Contains(TrimCapabilityPrefix(c))).Select(c => Privilege.Create($"cap_add: {c}", "cap_add", TrimCapabilityPrefix(c).ToUpperInvariant())),
+        .. container.SecurityOpt.Where(o => !o.StartsWith("no-new-privileges", StringComparison.Ordinal)).Select(o => Privilege.Create("security_opt", o)),
+        .. container.Sysctls.Keys.Where(k => !k.StartsWith("net.", StringComparison.Ordinal)).Select(k => Privilege.Create("sysctls", k)),
+        .. container.Devices?.Mapped.Select(d => Privilege.Create("devices", d.Source)) ?? [],
+        .. container.Devices?.CgroupRules.Select(r => Privilege.Create("device_cgroup_rules", r)) ?? [],
+        .. container.Devices?.Requests.Select(r => Privilege.Create($"devices: of driver {r.Driver ?? "any"}", "devices.driver", r.Driver ?? "any")) ?? [],
 
         // A plug-in returns any requested secret, using the node's credentials.
-        .. container.Secrets.Select(s => s.Driver?.Name).OfType<string>().Distinct().Select(driver => Privilege.Of($"secrets: of driver {driver}", "secrets.driver", driver)),
+        .. container.Secrets.Select(s => s.Driver?.Name).OfType<string>().Distinct().Select(driver => Privilege.Create($"secrets: of driver {driver}", "secrets.driver", driver)),
     ];
 
-    private static IEnumerable<Privilege> Fields(ContainerSpec container)
+    private static IEnumerable<Privilege> InspectFields(ContainerSpec container)
     {
         if (container.Privileged)
-            yield return Privilege.Of("privileged", "true");
+            yield return Privilege.Create("privileged", "true");
         if (container.Runtime is { } runtime)
-            yield return Privilege.Of("runtime", runtime);
+            yield return Privilege.Create("runtime", runtime);
         if (container.CgroupParent is { } parent)
-            yield return Privilege.Of("cgroup_parent", parent);
+            yield return Privilege.Create("cgroup_parent", parent);
         if (container.PreStart.Any(step => step.Process.Privileged))
-            yield return Privilege.Of("pre_start.privileged", "true");
+            yield return Privilege.Create("pre_start.privileged", "true");
         if (container.PostStart.Any(h => h.Privileged))
-            yield return Privilege.Of("post_start.privileged", "true");
+            yield return Privilege.Create("post_start.privileged", "true");
         if (container.PreStop.Any(h => h.Privileged))
-            yield return Privilege.Of("pre_stop.privileged", "true");
+            yield return Privilege.Create("pre_stop.privileged", "true");
     }
 
     // The target of `service:` is in the same stack and is reported separately.
-    private static IEnumerable<Privilege> OfNamespaces(LinuxNamespaces? namespaces) =>
+    private static IEnumerable<Privilege> InspectNamespaces(LinuxNamespaces? namespaces) =>
         new[]
         {
             ("network_mode", namespaces?.Network),
@@ -72,11 +72,11 @@ public static class HostPrivilegeDetector
             ("uts", namespaces?.Uts),
             ("userns_mode", namespaces?.User),
             ("cgroup", namespaces?.Cgroup),
-        }.Where(n => n.Item2 is not (null or "none" or "private" or "shareable") && !n.Item2.StartsWith("service:", StringComparison.Ordinal)).Select(n => Privilege.Of(n.Item1, n.Item2!));
+        }.Where(n => n.Item2 is not (null or "none" or "private" or "shareable") && !n.Item2.StartsWith("service:", StringComparison.Ordinal)).Select(n => Privilege.Create(n.Item1, n.Item2!));
 
     private static bool IsTmpfs(IReadOnlyDictionary<string, string> options) =>
         options.GetValueOrDefault("type") == "tmpfs" && options.GetValueOrDefault("device", "tmpfs") is "tmpfs" or "none"
         && options.GetValueOrDefault("o", "").Split(',', StringSplitOptions.RemoveEmptyEntries).All(o => TmpfsOptions.Contains(o.Split('=')[0]));
 
-    private static string Bare(string capability) => capability.StartsWith("CAP_", StringComparison.OrdinalIgnoreCase) ? capability[4..] : capability;
+    private static string TrimCapabilityPrefix(string capability) => capability.StartsWith("CAP_", StringComparison.OrdinalIgnoreCase) ? capability[4..] : capability;
 }

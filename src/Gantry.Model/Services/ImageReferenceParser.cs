@@ -13,7 +13,7 @@ public static class ImageReferenceParser
     /// The registry's host. The first part of the name is a host if it contains a dot, a port or a capital letter, or is
     /// localhost; otherwise the engine's default registry is used.
     /// </summary>
-    public static string HostOf(string image)
+    public static string GetRegistryHost(string image)
     {
         var slash = image.IndexOf('/', StringComparison.Ordinal);
         if (slash < 0)
@@ -23,14 +23,14 @@ public static class ImageReferenceParser
     }
 
     /// <summary>Whether the registry is given as the machine itself, in any of the ways to write that.</summary>
-    public static bool IsOnLoopbackHost(string image) => AddressOf(image) is { } address
+    public static bool IsOnLoopbackHost(string image) => GetRegistryAddress(image) is { } address
         ? NetworkSubnetCalculator.IsLoopback(address)
-        : $".{HostOf(image).Split(':')[0].TrimEnd('.')}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
+        : $".{GetRegistryHost(image).Split(':')[0].TrimEnd('.')}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
 
     /// <returns>The registry's IP address; null if it is given by a name.</returns>
-    public static IPAddress? AddressOf(string image)
+    public static IPAddress? GetRegistryAddress(string image)
     {
-        var host = HostOf(image);
+        var host = GetRegistryHost(image);
         var colon = host.LastIndexOf(':');
         if (!IPAddress.TryParse(host, out var address) && !IPAddress.TryParse(colon > 0 ? host[..colon] : host, out address))
             return null;
@@ -41,11 +41,11 @@ public static class ImageReferenceParser
     /// The name as the engine lists it: without the default registry, with the default tag, and only with the digest if
     /// there is one.
     /// </summary>
-    public static string Familiar(string image)
+    public static string ToFamiliarName(string image)
     {
         if (IsId(image))
             return image;
-        var name = NameOf(image);
+        var name = GetRepository(image);
         foreach (var prefix in (string[])["index.docker.io/", "docker.io/", "library/"])
             name = name.StartsWith(prefix, StringComparison.Ordinal) ? name[prefix.Length..] : name;
         if (image.IndexOf('@', StringComparison.Ordinal) is > 0 and var at)
@@ -65,14 +65,14 @@ public static class ImageReferenceParser
     public static bool HasDigest(string image) => image.Contains('@', StringComparison.Ordinal);
 
     /// <returns><c>sha256:…</c>; null when it has no digest.</returns>
-    public static string? DigestOf(string image) => image.IndexOf('@', StringComparison.Ordinal) is >= 0 and var at ? image[(at + 1)..] : null;
+    public static string? GetDigest(string image) => image.IndexOf('@', StringComparison.Ordinal) is >= 0 and var at ? image[(at + 1)..] : null;
 
     /// <summary>The reference with this digest and without the tag: some engine calls do not accept both.</summary>
     /// <param name="digest"><c>sha256:…</c>, as returned by registries.</param>
-    public static string WithDigest(string image, string digest) => $"{NameOf(image)}@{digest}";
+    public static string WithDigest(string image, string digest) => $"{GetRepository(image)}@{digest}";
 
     /// <summary>The name without tag and digest, which is also the first part of a repository digest.</summary>
-    public static string NameOf(string image)
+    public static string GetRepository(string image)
     {
         var name = image.Split('@', 2)[0];
         var colon = name.LastIndexOf(':');

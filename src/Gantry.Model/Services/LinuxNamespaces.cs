@@ -25,13 +25,13 @@ public sealed record LinuxNamespaces
     public string? Cgroup { get; init; }
 
     /// <summary>The service with which it shares at least one of them; null: none.</summary>
-    public string? OfService => new[] { Network, Pid, Ipc }.Select(ServiceIn).FirstOrDefault(name => name is not null);
+    public string? OfService => new[] { Network, Pid, Ipc }.Select(ParseServiceName).FirstOrDefault(name => name is not null);
 
     /// <summary>The same, with each <c>service:NAME</c> replaced.</summary>
     /// <param name="container">Name of the container that runs for that service.</param>
-    public LinuxNamespaces Joining(string container) => this with { Network = Joined(Network, container), Pid = Joined(Pid, container), Ipc = Joined(Ipc, container) };
+    public LinuxNamespaces WithHostContainer(string container) => this with { Network = ResolveMode(Network, container), Pid = ResolveMode(Pid, container), Ipc = ResolveMode(Ipc, container) };
 
-    private static string? Joined(string? mode, string container) => ServiceIn(mode) is null ? mode : $"container:{container}";
+    private static string? ResolveMode(string? mode, string container) => ParseServiceName(mode) is null ? mode : $"container:{container}";
 
-    private static string? ServiceIn(string? mode) => mode?.StartsWith("service:", StringComparison.Ordinal) == true ? mode["service:".Length..] : null;
+    private static string? ParseServiceName(string? mode) => mode?.StartsWith("service:", StringComparison.Ordinal) == true ? mode["service:".Length..] : null;
 }

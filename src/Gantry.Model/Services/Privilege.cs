@@ -24,18 +24,18 @@ public sealed record Privilege(string Description, string Rule)
         "user", "userns_mode", "uts", "volumes", "volumes.driver",
     ];
 
-    public static Privilege Of(string field, string value) => Of($"{field}: {value}", field, value);
+    public static Privilege Create(string field, string value) => Create($"{field}: {value}", field, value);
 
     /// <param name="value">A long one, such as a whole security profile, is named by its hash.</param>
-    public static Privilege Of(string description, string field, string value) =>
+    public static Privilege Create(string description, string field, string value) =>
         new(description, $"{field}={(value.Length <= LongestValue ? value : $"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)))}")}");
 
     /// <summary>The descriptions in one line, for display.</summary>
-    public static string Text(IEnumerable<Privilege> privileges) =>
+    public static string Format(IEnumerable<Privilege> privileges) =>
         string.Join("; ", privileges.Select(p => p.Description.Length <= LongestShown ? p.Description : p.Description[..LongestShown] + "…").Distinct());
 
     /// <returns>Why a rule could never allow anything, for display; null if it can.</returns>
-    public static string? ProblemOf(string rule) => rule.Split('=', 2) switch
+    public static string? ValidateRule(string rule) => rule.Split('=', 2) switch
     {
         not [_, { Length: > 0 and <= LongestValue }] => $"'{rule}' is not a rule: write FIELD=VALUE as a refused deploy shows it, for example cap_add=NET_ADMIN.",
         [var field, _] when !RuleFields.Contains(field) => $"The rule '{rule}' has an unknown field. Use one of: {string.Join(", ", RuleFields)}.",

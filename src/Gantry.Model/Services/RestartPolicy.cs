@@ -20,7 +20,7 @@ public sealed record RestartPolicy(
 
     /// <summary>Returns the wait before a restart: the crash-loop back-off, but at least <see cref="Delay"/>.</summary>
     /// <param name="restartCount">The number of consecutive restarts, including this one.</param>
-    public TimeSpan DelayBefore(int restartCount)
+    public TimeSpan GetDelay(int restartCount)
     {
         var backOff = restartCount switch
         {
@@ -32,10 +32,10 @@ public sealed record RestartPolicy(
     }
 
     /// <summary>Returns how long a task that always fails at once takes to be restarted this often.</summary>
-    public TimeSpan TimeForRestarts(int count)
+    public TimeSpan GetTotalDelay(int count)
     {
-        var growing = Enumerable.Range(1, Math.Min(count, GrowingBackOffs)).Sum(i => DelayBefore(i).TotalSeconds);
-        var seconds = growing + (Math.Max(0, count - GrowingBackOffs) * DelayBefore(GrowingBackOffs + 1).TotalSeconds);
+        var growing = Enumerable.Range(1, Math.Min(count, GrowingBackOffs)).Sum(i => GetDelay(i).TotalSeconds);
+        var seconds = growing + (Math.Max(0, count - GrowingBackOffs) * GetDelay(GrowingBackOffs + 1).TotalSeconds);
         return seconds < TimeSpan.MaxValue.TotalSeconds ? TimeSpan.FromSeconds(seconds) : TimeSpan.MaxValue;
     }
 }

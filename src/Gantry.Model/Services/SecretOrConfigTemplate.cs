@@ -34,7 +34,7 @@ public sealed partial class SecretOrConfigTemplate
         var at = 0;
         for (var open = text.IndexOf(Open, StringComparison.Ordinal); open >= 0; open = text.IndexOf(Open, at, StringComparison.Ordinal))
         {
-            var close = CloseOf(text, open + Open.Length);
+            var close = FindClosingBraces(text, open + Open.Length);
             var inner = close < 0 ? "" : text[(open + Open.Length)..close];
             var trimsBefore = inner is ['-', ' ' or '\t' or '\r' or '\n', ..];
             var trimsAfter = inner is [.., ' ' or '\t' or '\r' or '\n', '-'];
@@ -73,7 +73,7 @@ public sealed partial class SecretOrConfigTemplate
 
     /// <returns>The text of the branches that apply, with their placeholders not yet expanded.</returns>
     internal string ResolveConditions(Func<TemplatePlaceholder, string> getValue) =>
-        string.Concat(SelectParts(getValue).Select(part => Utf8(part.Text) + part.Then switch
+        string.Concat(SelectParts(getValue).Select(part => DecodeUtf8(part.Text) + part.Then switch
         {
             null => "",
             { Kind: TemplatePlaceholderKind.Text } quoted => quoted.Name,
@@ -128,21 +128,21 @@ public sealed partial class SecretOrConfigTemplate
     }
 
     /// <returns>Where the placeholder's closing braces are; braces in quotes and comments do not count. -1 when there are none.</returns>
-    private static int CloseOf(string text, int at)
+    private static int FindClosingBraces(string text, int at)
     {
-        if (CommentStart().Match(text, at) is { Success: true } comment)
+        if (CommentStartRegex().Match(text, at) is { Success: true } comment)
             at = text.IndexOf("*/", comment.Index + comment.Length, StringComparison.Ordinal) is >= 0 and var end ? end : text.Length;
         while (at < text.Length && !text.AsSpan(at).StartsWith(Close, StringComparison.Ordinal))
-            at += Quoted().Match(text, at) is { Success: true, Length: var length } ? length : 1;
+            at += QuotedRegex().Match(text, at) is { Success: true, Length: var length } ? length : 1;
         return at < text.Length ? at : -1;
     }
 
     private static TemplatePlaceholder Read(string inner, string written, int line)
     {
-        var (text, shown) = (Utf8(inner), Utf8(written));
+        var (text, shown) = (DecodeUtf8(inner), DecodeUtf8(written));
         if (text is "else" or "end")
             return new TemplatePlaceholder(text == "end" ? TemplatePlaceholderKind.End : TemplatePlaceholderKind.Else, "", shown, line);
-        if (Branch().Match(text) is not { Success: true } branch)
+        if (BranchRegex().Match(text) is not { Success: true } branch)
             return ReadValue(text, shown, line);
         return new TemplatePlaceholder(branch.Groups["else"].Success ? TemplatePlaceholderKind.Else : TemplatePlaceholderKind.If, "", shown, line)
         {
@@ -158,9 +158,9 @@ public sealed partial class SecretOrConfigTemplate
             return new TemplatePlaceholder(TemplatePlaceholderKind.Field, text, shown, line);
         if (text == ".Service.Labels")
             return new TemplatePlaceholder(TemplatePlaceholderKind.Labels, "", shown, line);
-        if (SwarmPlaceholderExpander.LabelIn(text) is { } label)
+        if (SwarmPlaceholderExpander.ParseLabel(text) is { } label)
             return new TemplatePlaceholder(TemplatePlaceholderKind.Label, label, shown, line);
-        if (Call().Match(text) is not { Success: true } call)
+        if (CallRegex().Match(text) is not { Success: true } call)
             return new TemplatePlaceholder(TemplatePlaceholderKind.Unsupported, "", shown, line);
         var kind = call.Groups["function"].Value switch
         {
@@ -172,17 +172,17 @@ public sealed partial class SecretOrConfigTemplate
         return new TemplatePlaceholder(kind, call.Groups["name"].Value, shown, line);
     }
 
-    private static string Utf8(string bytes) => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(bytes));
+    private static string DecodeUtf8(string bytes) => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(bytes));
 
     [GeneratedRegex(@"\A(?<else>else\s+)?if\b\s*")]
-    private static partial Regex Branch();
+    private static partial Regex BranchRegex();
 
     [GeneratedRegex(@"\G(?:-[ \t\r\n])?/\*")]
-    private static partial Regex CommentStart();
+    private static partial Regex CommentStartRegex();
 
     [GeneratedRegex(@"\G(?:""(?>(?:[^""\\\n]|\\.)*)""|`[^`]*`)")]
-    private static partial Regex Quoted();
+    private static partial Regex QuotedRegex();
 
     [GeneratedRegex(@"\A(?:(?<function>env|secret|config)\s+)?(?:""(?<name>[^""\\\n]*)""|`(?<name>[^`]*)`)\z")]
-    private static partial Regex Call();
+    private static partial Regex CallRegex();
 }

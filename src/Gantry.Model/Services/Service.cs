@@ -75,7 +75,7 @@ public sealed record Service(
     /// <summary>Round robin continues with the node after this name.</summary>
     public string? RoundRobinCursor { get; init; }
 
-    /// <summary>Node ports that Gantry chose for published ports without a number, by <see cref="KeyOf"/>.</summary>
+    /// <summary>Node ports that Gantry chose for published ports without a number, by <see cref="GetPortKey"/>.</summary>
     public IReadOnlyDictionary<string, int> ChosenPorts { get; init => field = value ?? ReadOnlyDictionary<string, int>.Empty; } = ReadOnlyDictionary<string, int>.Empty;
 
     /// <summary>
@@ -91,7 +91,7 @@ public sealed record Service(
     public IReadOnlyDictionary<string, string> VirtualAddresses { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>The ports published on every node, with their fixed or chosen numbers. Ports without a number yet are left out.</summary>
-    public IEnumerable<PublishedPort> PublishedPorts => Spec.Ports.Select(Numbered).Where(p => p.Published != 0);
+    public IEnumerable<PublishedPort> PublishedPorts => Spec.Ports.Select(WithAllocatedPort).Where(p => p.Published != 0);
 
     public string Name => FileSpec.Name;
 
@@ -144,18 +144,18 @@ public sealed record Service(
     /// <summary>Returns the names of all volumes of its containers, named and anonymous; templates are not expanded.</summary>
     public IEnumerable<string> GetVolumes(ContainerSpec container) => HasNoVolumes(container)
         ? []
-        : container.VolumeNames().Union(GetAnonymousPaths(container).Select(path => AnonymousVolume.GetNameTemplate(FullName, path)));
+        : container.GetVolumeNames().Union(GetAnonymousPaths(container).Select(path => AnonymousVolume.GetNameTemplate(FullName, path)));
 
     private bool HasNoVolumes(ContainerSpec container) => container.Mounts.Count == 0 && ImageVolumePaths.Count == 0;
 
     public bool IsHalted => HaltedRevision == Revision;
 
     /// <summary>The key of a port among <see cref="ChosenPorts"/>.</summary>
-    public static string KeyOf(PublishedPort port) => $"{port.Target}/{port.Protocol}{(port.ChosenFrom is { } range ? $" of {range}" : "")}";
+    public static string GetPortKey(PublishedPort port) => $"{port.Target}/{port.Protocol}{(port.ChosenFrom is { } range ? $" of {range}" : "")}";
 
     /// <summary>The port with the number that was chosen for it, if the file has none; 0 while none is chosen.</summary>
-    public PublishedPort Numbered(PublishedPort port) =>
-        port.Published != 0 ? port : port with { Published = ChosenPorts.GetValueOrDefault(KeyOf(port)) };
+    public PublishedPort WithAllocatedPort(PublishedPort port) =>
+        port.Published != 0 ? port : port with { Published = ChosenPorts.GetValueOrDefault(GetPortKey(port)) };
 
     public int WantedReplicas => IsStopped || IsRemoved || IsSkipped ? 0 : Spec.Replicas;
 
@@ -166,7 +166,7 @@ public sealed record Service(
     /// Returns the service as it was at an earlier revision, with its present number of replicas: the rules for tasks of
     /// that revision. The result must not be stored.
     /// </summary>
-    public Service AtRevision(ServiceRevision revision) => this with
+    public Service WithRevision(ServiceRevision revision) => this with
     {
         FileSpec = (revision.FileSpec ?? FileSpec) with { Container = revision.Container, Replicas = Spec.Replicas },
         Overrides = ServiceOverrides.None,

@@ -27,14 +27,14 @@ public static partial class SwarmPlaceholderExpander
     private const string Close = "}}";
 
     /// <returns>The first template that cannot be expanded, as written; null when all can.</returns>
-    public static string? FirstUnknown(string text)
+    public static string? FindFirstUnknown(string text)
     {
         if (ParseConditional(text) is { } template)
             return template.Placeholders.FirstOrDefault(placeholder => !IsSupported(placeholder))?.Written;
         string? unknown = null;
         Replace(text, (written, inner) =>
         {
-            if (!Fields.Contains(inner) && LabelIn(inner) is null)
+            if (!Fields.Contains(inner) && ParseLabel(inner) is null)
                 unknown ??= written;
             return written;
         });
@@ -42,12 +42,12 @@ public static partial class SwarmPlaceholderExpander
     }
 
     /// <summary>Names of the service labels that the text refers to.</summary>
-    public static IReadOnlyList<string> LabelsIn(string text)
+    public static IReadOnlyList<string> FindLabels(string text)
     {
         var labels = FindOperands(text, TemplatePlaceholderKind.Label).ToList();
         Replace(text, (written, inner) =>
         {
-            if (LabelIn(inner) is { } label)
+            if (ParseLabel(inner) is { } label)
                 labels.Add(label);
             return written;
         });
@@ -59,12 +59,12 @@ public static partial class SwarmPlaceholderExpander
     {
         if (!FindOperands(text, TemplatePlaceholderKind.Field).Any())
             text = ResolveConditions(text, labels);
-        return Replace(text, (written, inner) => LabelIn(inner) is { } label
+        return Replace(text, (written, inner) => ParseLabel(inner) is { } label
             ? labels.GetValueOrDefault(label, written)
-            : Label().Replace(written, match => labels.TryGetValue(match.Groups["name"].Value, out var value) ? $"`{value}`" : match.Value));
+            : LabelRegex().Replace(written, match => labels.TryGetValue(match.Groups["name"].Value, out var value) ? $"`{value}`" : match.Value));
     }
 
-    public static bool Holds(string text, string field)
+    public static bool ContainsField(string text, string field)
     {
         var isHeld = FindOperands(text, TemplatePlaceholderKind.Field).Contains(field);
         Replace(text, (written, inner) =>
@@ -88,7 +88,7 @@ public static partial class SwarmPlaceholderExpander
     // An `else` or `end` does not show which program it is meant for, so a text with a Swarm condition is treated as a
     // Swarm template throughout.
     private static SecretOrConfigTemplate? ParseConditional(string text) =>
-        text.Contains(Open, StringComparison.Ordinal) && Condition().IsMatch(text) ? SecretOrConfigTemplate.Parse(Encoding.UTF8.GetBytes(text)) : null;
+        text.Contains(Open, StringComparison.Ordinal) && ConditionRegex().IsMatch(text) ? SecretOrConfigTemplate.Parse(Encoding.UTF8.GetBytes(text)) : null;
 
     private static IEnumerable<string> FindOperands(string text, TemplatePlaceholderKind kind) =>
         (ParseConditional(text)?.Operands ?? []).Where(operand => operand.Kind == kind).Select(operand => operand.Name);
@@ -108,7 +108,7 @@ public static partial class SwarmPlaceholderExpander
             var close = text.IndexOf(Close, open + Open.Length, StringComparison.Ordinal);
             var end = close < 0 ? text.Length : close + Close.Length;
             var inner = text[(open + Open.Length)..(close < 0 ? text.Length : close)];
-            if (!OfSwarm().IsMatch(inner))
+            if (!SwarmFieldRegex().IsMatch(inner))
             {
                 open++;
                 continue;
@@ -122,14 +122,14 @@ public static partial class SwarmPlaceholderExpander
     }
 
     /// <returns>The name of the service's label that a template stands for; null when it stands for something else.</returns>
-    internal static string? LabelIn(string inner) => Label().Match(inner) is { Success: true } match && match.Length == inner.Length ? match.Groups["name"].Value : null;
+    internal static string? ParseLabel(string inner) => LabelRegex().Match(inner) is { Success: true } match && match.Length == inner.Length ? match.Groups["name"].Value : null;
 
     [GeneratedRegex(@"\{\{-?\s*(?:else\s+)?if\b[^{}]*[\s(]\.(?:Service|Node|Task)\b")]
-    private static partial Regex Condition();
+    private static partial Regex ConditionRegex();
 
     [GeneratedRegex(@"(?:\A|[\s(])\.(?:Service|Node|Task)\b")]
-    private static partial Regex OfSwarm();
+    private static partial Regex SwarmFieldRegex();
 
     [GeneratedRegex(@"(?:\.Service\.Labels\.(?<name>[A-Za-z0-9_]+)|index\s+\.Service\.Labels\s+(?:""(?<name>[^""\\]+)""|`(?<name>[^`]+)`))")]
-    private static partial Regex Label();
+    private static partial Regex LabelRegex();
 }

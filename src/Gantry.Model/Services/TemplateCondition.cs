@@ -25,7 +25,7 @@ public sealed partial class TemplateCondition
     /// <param name="parseOperand">Parses a value, such as <c>.Task.Slot</c> or <c>env "NAME"</c>.</param>
     internal static TemplateCondition Parse(string text, Func<string, TemplatePlaceholder> parseOperand)
     {
-        string[] words = text.Length > MaxLength ? [] : [.. Words().Match(text).Groups["word"].Captures.Select(word => word.Value)];
+        string[] words = text.Length > MaxLength ? [] : [.. WordsRegex().Match(text).Groups["word"].Captures.Select(word => word.Value)];
         return words switch
         {
             [['(', .. var inner, ')']] => Parse(inner.Trim(), parseOperand),
@@ -56,5 +56,5 @@ public sealed partial class TemplateCondition
 
     // A word is a text in quotes, a group in balanced parentheses, or a name.
     [GeneratedRegex("""\A(?>\s*(?<word>"[^"]*"|`[^`]*`|\((?>"[^"]*"|`[^`]*`|[^()]|(?<open>\()|(?<-open>\)))*(?(open)(?!))\)|[^\s()"`]+))+\z""")]
-    private static partial Regex Words();
+    private static partial Regex WordsRegex();
 }

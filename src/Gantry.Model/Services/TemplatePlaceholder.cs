@@ -12,7 +12,7 @@ public sealed record TemplatePlaceholder(TemplatePlaceholderKind Kind, string Na
     public TemplateCondition? Condition { get; init; }
 
     /// <returns>The secret or config that it refers to; null when the container has none at this target, or it refers to something else.</returns>
-    public (SecretKind Kind, SecretOrConfigMount Grant)? GrantIn(ContainerSpec container)
+    public (SecretKind Kind, SecretOrConfigMount Grant)? FindGrant(ContainerSpec container)
     {
         if (Kind is not (TemplatePlaceholderKind.Secret or TemplatePlaceholderKind.Config))
             return null;

@@ -61,5 +61,5 @@ public sealed record CaRotation(string From, DateTimeOffset BeganAt, string Acto
     public bool IsFollowedBy(Node node) => node.KeyHash is null || (To is not null && node.Authority == To);
 
     /// <summary>The nodes that have not switched, by name.</summary>
-    public IReadOnlyList<Node> Missing(IEnumerable<Node> nodes) => [.. nodes.Where(n => !IsFollowedBy(n)).OrderBy(n => n.Name, StringComparer.Ordinal)];
+    public IReadOnlyList<Node> GetPendingNodes(IEnumerable<Node> nodes) => [.. nodes.Where(n => !IsFollowedBy(n)).OrderBy(n => n.Name, StringComparer.Ordinal)];
 }

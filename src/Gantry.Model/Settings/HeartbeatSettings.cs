@@ -23,23 +23,23 @@ public sealed record HeartbeatSettings(TimeSpan HeartbeatEvery, TimeSpan Suspect
     private static readonly TimeSpan MostPatience = TimeSpan.FromDays(1);
 
     /// <returns>What is invalid, in one sentence for display; null when everything is valid.</returns>
-    public string? Refusal()
+    public string? Validate()
     {
         if (HeartbeatEvery < LeastHeartbeat || HeartbeatEvery > MostHeartbeat)
-            return $"The heartbeat interval must be from 100 ms to 1 min, not {Text(HeartbeatEvery)}.";
+            return $"The heartbeat interval must be from 100 ms to 1 min, not {FormatDuration(HeartbeatEvery)}.";
         if (SuspectAfter < 2 * HeartbeatEvery)
-            return $"--suspect-after must be at least two heartbeat intervals ({Text(2 * HeartbeatEvery)}), not {Text(SuspectAfter)}.";
+            return $"--suspect-after must be at least two heartbeat intervals ({FormatDuration(2 * HeartbeatEvery)}), not {FormatDuration(SuspectAfter)}.";
         if (DownAfter <= SuspectAfter || DownAfter > MostPatience)
-            return $"--down-after must be longer than --suspect-after ({Text(SuspectAfter)}) and at most one day, not {Text(DownAfter)}.";
+            return $"--down-after must be longer than --suspect-after ({FormatDuration(SuspectAfter)}) and at most one day, not {FormatDuration(DownAfter)}.";
         return RestartGrace < DownAfter || RestartGrace > MostPatience
-            ? $"--restart-grace must be at least as long as --down-after ({Text(DownAfter)}) and at most one day, not {Text(RestartGrace)}."
+            ? $"--restart-grace must be at least as long as --down-after ({FormatDuration(DownAfter)}) and at most one day, not {FormatDuration(RestartGrace)}."
             : null;
     }
 
     public override string ToString() =>
-        $"heartbeat interval {Text(HeartbeatEvery)}, suspected after {Text(SuspectAfter)}, down after {Text(DownAfter)}, grace period after a manager restart {Text(RestartGrace)}";
+        $"heartbeat interval {FormatDuration(HeartbeatEvery)}, suspected after {FormatDuration(SuspectAfter)}, down after {FormatDuration(DownAfter)}, grace period after a manager restart {FormatDuration(RestartGrace)}";
 
-    private static string Text(TimeSpan span) => span < TimeSpan.FromSeconds(1)
+    private static string FormatDuration(TimeSpan span) => span < TimeSpan.FromSeconds(1)
         ? string.Create(CultureInfo.InvariantCulture, $"{span.TotalMilliseconds:0.###} ms")
         : string.Create(CultureInfo.InvariantCulture, $"{span.TotalSeconds:0.###} s");
 }

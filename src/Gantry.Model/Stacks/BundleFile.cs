@@ -13,7 +13,7 @@ public sealed record BundleFile(string Path, string Content)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsBase64 { get; init; }
 
-    public static BundleFile Of(string path, byte[] bytes)
+    public static BundleFile FromBytes(string path, byte[] bytes)
     {
         try
         {
@@ -25,5 +25,5 @@ public sealed record BundleFile(string Path, string Content)
         }
     }
 
-    public byte[] Bytes() => IsBase64 ? Convert.FromBase64String(Content) : Strict.GetBytes(Content);
+    public byte[] GetBytes() => IsBase64 ? Convert.FromBase64String(Content) : Strict.GetBytes(Content);
 }

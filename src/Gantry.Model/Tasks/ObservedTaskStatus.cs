@@ -66,7 +66,7 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     public IReadOnlyList<string> EngineWarnings { get; init => field = value ?? []; } = [];
 
     /// <summary>Whether both have the same content, regardless of their timestamps.</summary>
-    public bool SaysTheSameAs(ObservedTaskStatus other) =>
+    public bool HasSameContent(ObservedTaskStatus other) =>
         this with { At = default, Addresses = [], EngineWarnings = [] } == other with { At = default, Addresses = [], EngineWarnings = [] }
         && Addresses.SequenceEqual(other.Addresses)
         && EngineWarnings.SequenceEqual(other.EngineWarnings);

@@ -86,7 +86,7 @@ public sealed record ServiceTask(
     public bool IsLost => LostAt is not null;
 
     /// <summary>The state shown to users: <c>lost</c> when its current state is unknown, <c>crash loop</c> while its slot is in one.</summary>
-    public string StateWord => this is { IsLost: true, HasEnded: false } ? "lost" : this is { IsCrashLooping: true, IsLive: true } ? CrashLoop : State.Word();
+    public string StateWord => this is { IsLost: true, HasEnded: false } ? "lost" : this is { IsCrashLooping: true, IsLive: true } ? CrashLoop : State.ToDisplayString();
 
     /// <summary>Whether the task has ended, or its node is lost: nothing waits for it any more.</summary>
     public bool IsOver => HasEnded || IsLost;
@@ -111,16 +111,16 @@ public sealed record ServiceTask(
 
     /// <summary>Whether the task receives traffic.</summary>
     /// <param name="onlyRevision">The service's <see cref="Services.Service.ServingRevision"/>.</param>
-    public bool Serves(int? onlyRevision) => IsInService && (onlyRevision ?? Revision) == Revision;
+    public bool IsServing(int? onlyRevision) => IsInService && (onlyRevision ?? Revision) == Revision;
 
     /// <summary>
     /// Returns the tasks of a service that receive traffic. Paused tasks are included only if there are no others:
     /// waiting for a backup to end is better than a refused connection.
     /// </summary>
-    /// <inheritdoc cref="Serves" path="/param"/>
-    public static List<ServiceTask> Serving(IEnumerable<ServiceTask> tasks, int? onlyRevision)
+    /// <inheritdoc cref="IsServing" path="/param"/>
+    public static List<ServiceTask> FilterServing(IEnumerable<ServiceTask> tasks, int? onlyRevision)
     {
-        var serving = tasks.Where(t => t.Serves(onlyRevision)).ToList();
+        var serving = tasks.Where(t => t.IsServing(onlyRevision)).ToList();
         if (serving.Exists(t => !t.Observed.IsPaused))
             serving.RemoveAll(t => t.Observed.IsPaused);
         return serving;

@@ -23,7 +23,7 @@ public static class TaskStabilityCheck
         public bool HasFailed => !task.IsLost && (task.State is TaskState.Failed or TaskState.Rejected || task.Observed.Health == TaskHealth.Unhealthy);
 
         /// <returns>Null while the task is not in service.</returns>
-        public DateTimeOffset? StableAt(TimeSpan after) => task switch
+        public DateTimeOffset? GetStableTime(TimeSpan after) => task switch
         {
             { IsInService: false } => null,
 

@@ -9,18 +9,18 @@ public static class TaskTransitions
     /// States move forward by any number of steps, and from any live state to any final one. Final states never change.
     /// Staying in a state is allowed: the worker then reports a new message or health.
     /// </summary>
-    public static bool MayMove(TaskState from, TaskState to)
+    public static bool CanTransition(TaskState from, TaskState to)
     {
         if (from == TaskState.Unrecognized || to == TaskState.Unrecognized)
             return false;
         return from == to || (!from.IsTerminal() && to > from);
     }
 
-    public static bool MayMove(DesiredTaskState from, DesiredTaskState to) =>
+    public static bool CanTransition(DesiredTaskState from, DesiredTaskState to) =>
         from != DesiredTaskState.Unrecognized && to != DesiredTaskState.Unrecognized && to >= from;
 
     /// <summary>The state as shown to users.</summary>
-    public static string Word(this TaskState state) => state switch
+    public static string ToDisplayString(this TaskState state) => state switch
     {
         TaskState.New or TaskState.Pending => "pending",
         TaskState.Assigned or TaskState.Accepted or TaskState.Preparing => "preparing",

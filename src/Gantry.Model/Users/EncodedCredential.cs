@@ -14,16 +14,16 @@ public sealed record EncodedCredential(CredentialKind Kind, CredentialId Id, str
         credential = null;
         if (text.Split('-') is not ["gantry", var kind, var id, var secret] || !RandomId.TryParse(id, out var parsed) || secret.Length != SecretLength || !secret.All(char.IsAsciiHexDigitLower))
             return false;
-        if (KindOf(kind) is not { } known)
+        if (ParseKind(kind) is not { } known)
             return false;
         credential = new EncodedCredential(known, new CredentialId(parsed), secret);
         return true;
     }
 
     /// <summary>Includes the secret: never log it.</summary>
-    public override string ToString() => $"gantry-{WordFor(Kind)}-{Id}-{Secret}";
+    public override string ToString() => $"gantry-{FormatKind(Kind)}-{Id}-{Secret}";
 
-    private static CredentialKind? KindOf(string word) => word switch { "session" => CredentialKind.Session, "token" => CredentialKind.Token, "key" => CredentialKind.AccessKey, _ => null };
+    private static CredentialKind? ParseKind(string word) => word switch { "session" => CredentialKind.Session, "token" => CredentialKind.Token, "key" => CredentialKind.AccessKey, _ => null };
 
-    private static string WordFor(CredentialKind kind) => kind switch { CredentialKind.Session => "session", CredentialKind.AccessKey => "key", CredentialKind.Token or CredentialKind.Unrecognized or _ => "token" };
+    private static string FormatKind(CredentialKind kind) => kind switch { CredentialKind.Session => "session", CredentialKind.AccessKey => "key", CredentialKind.Token or CredentialKind.Unrecognized or _ => "token" };
 }

@@ -24,7 +24,7 @@ public sealed record RequestSignature(CredentialId Key, long Time, string Nonce,
     public static RequestSignature Sign(EncodedCredential key, string method, string path, ReadOnlySpan<byte> body, DateTimeOffset now)
     {
         var unsigned = new RequestSignature(
-            key.Id, now.ToUnixTimeSeconds(), Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(NonceBytes)), HashOf(body), "");
+            key.Id, now.ToUnixTimeSeconds(), Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(NonceBytes)), ComputeHash(body), "");
         return unsigned with { Signature = unsigned.Compute(key.Secret, method, path) };
     }
 
@@ -32,7 +32,7 @@ public sealed record RequestSignature(CredentialId Key, long Time, string Nonce,
     public bool IsBy(string secret, string method, string path) =>
         CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(Compute(secret, method, path)), Encoding.ASCII.GetBytes(Signature));
 
-    public static string HashOf(ReadOnlySpan<byte> body) => Convert.ToHexStringLower(SHA256.HashData(body));
+    public static string ComputeHash(ReadOnlySpan<byte> body) => Convert.ToHexStringLower(SHA256.HashData(body));
 
     /// <param name="header">The value of <c>Authorization</c>.</param>
     public static bool TryParse(string header, [NotNullWhen(true)] out RequestSignature? signature)

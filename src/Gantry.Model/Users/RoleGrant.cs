@@ -18,9 +18,9 @@ public sealed record RoleGrant(Role Role, string? Stack = null)
         return true;
     }
 
-    public override string ToString() => Stack is null ? NameOf(Role) : $"{NameOf(Role)}:{Stack}";
+    public override string ToString() => Stack is null ? FormatRole(Role) : $"{FormatRole(Role)}:{Stack}";
 
-    public static string NameOf(Role role) => role switch
+    public static string FormatRole(Role role) => role switch
     {
         Role.Viewer => "viewer",
         Role.Deployer => "deployer",

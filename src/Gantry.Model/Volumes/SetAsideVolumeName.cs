@@ -12,8 +12,8 @@ public static partial class SetAsideVolumeName
 
     /// <summary>Returns the volume that this one is a copy of; null for any other name.</summary>
     public static string? FindOriginal(string name) =>
-        Suffix().Match(name) is { Success: true } suffix ? name[..suffix.Index] : null;
+        SuffixRegex().Match(name) is { Success: true } suffix ? name[..suffix.Index] : null;
 
     [GeneratedRegex(@"\.stale-\d{8}-\d{6}-\d{3}\z")]
-    private static partial Regex Suffix();
+    private static partial Regex SuffixRegex();
 }

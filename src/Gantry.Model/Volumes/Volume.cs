@@ -42,7 +42,7 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
     public Volume UpdateHome(VolumeHome home) => this with { Homes = [.. Homes.Select(other => other.Node == home.Node ? home : other)] };
 
     /// <summary>Returns the volume spec that is sent to a worker.</summary>
-    public VolumeSpec GetSpecFor(NodeId node) => Spec with { Stack = Stack, Home = FindHome(node), StaleUpTo = StaleNodes.Contains(node) ? Generation : null };
+    public VolumeSpec GetNodeSpec(NodeId node) => Spec with { Stack = Stack, Home = FindHome(node), StaleUpTo = StaleNodes.Contains(node) ? Generation : null };
 
     /// <summary>Returns the volume with the node's copy as a stale one.</summary>
     public Volume MarkStale(NodeId node) => this with

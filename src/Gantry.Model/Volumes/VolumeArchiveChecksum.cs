@@ -44,13 +44,13 @@ public static class VolumeArchiveChecksum
     {
         var (hash, seal) = await CopyAsync(archive, to, SealBytes, ct);
         await to.WriteAsync(seal, ct);
-        if (SealedHash(seal) is not { } expected)
+        if (ReadSealedHash(seal) is not { } expected)
             throw new InvalidDataException("This is not a Gantry volume backup, or it is incomplete.");
         if (expected != hash)
             throw new InvalidDataException("The backup is damaged: its content does not match its checksum.");
     }
 
-    private static string? SealedHash(byte[] seal)
+    private static string? ReadSealedHash(byte[] seal)
     {
         if (seal.Length < SealBytes)
             return null;

@@ -55,7 +55,7 @@ public sealed record AssignedNetwork(
     /// Returns the network with its complete lists of services and parts, by applying this update to what the worker had
     /// before.
     /// </summary>
-    public AssignedNetwork After(AssignedNetwork? before)
+    public AssignedNetwork ApplyTo(AssignedNetwork? before)
     {
         var whole = GoneParts is { } goneParts ? this with { Parts = [.. (before?.Parts ?? []).Except(goneParts).Union(Parts)], GoneParts = null } : this;
         if (Services is not { } told)
@@ -67,7 +67,7 @@ public sealed record AssignedNetwork(
     }
 
     /// <summary>Returns the update for a worker that knows the network as it was before.</summary>
-    public AssignedNetwork Since(AssignedNetwork before)
+    public AssignedNetwork DiffFrom(AssignedNetwork before)
     {
         var next = ReferenceEquals(Parts, before.Parts) ? this with { Parts = [], GoneParts = [] }
             : this with { Parts = [.. Parts.Except(before.Parts)], GoneParts = [.. before.Parts.Except(Parts)] };

@@ -67,14 +67,14 @@ public sealed record AssignedTask(
     /// The container's name on the engine. It is always the same for a task, so that a second container cannot be
     /// created.
     /// </summary>
-    public string ContainerName => NameOf(Stack, Service, Slot, Id);
+    public string ContainerName => FormatContainerName(Stack, Service, Slot, Id);
 
     /// <summary>
     /// The values of all <see cref="SwarmPlaceholderExpander.Fields"/> but the node's platform, which its engine
     /// reports.
     /// </summary>
     /// <param name="slot">0 for a global service.</param>
-    public static Dictionary<string, string> PlaceholdersOf(TaskId id, int slot, ServiceId serviceId, string stack, string service, NodeId node, string nodeName) => new()
+    public static Dictionary<string, string> GetPlaceholders(TaskId id, int slot, ServiceId serviceId, string stack, string service, NodeId node, string nodeName) => new()
     {
         [SwarmPlaceholderExpander.ServiceId] = $"{serviceId}",
         [SwarmPlaceholderExpander.ServiceName] = $"{stack}_{service}",
@@ -83,13 +83,13 @@ public sealed record AssignedTask(
         [SwarmPlaceholderExpander.TaskId] = $"{id}",
 
         // In Swarm, the task's name is also its container's.
-        [SwarmPlaceholderExpander.TaskName] = NameOf(stack, service, slot, id),
+        [SwarmPlaceholderExpander.TaskName] = FormatContainerName(stack, service, slot, id),
 
         // source: swarmkit template/context.go, for global services
         [SwarmPlaceholderExpander.TaskSlot] = slot > 0 ? $"{slot}" : $"{node}",
     };
 
-    public static string NameOf(string stack, string service, int slot, TaskId id) => slot > 0
+    public static string FormatContainerName(string stack, string service, int slot, TaskId id) => slot > 0
         ? $"{stack}-{service}.{slot}.{id.ToString()[..IdLettersInNames]}"
         : $"{stack}-{service}.{id.ToString()[..IdLettersInNames]}";
 }

@@ -13,7 +13,7 @@ public sealed class CachedServiceListConverter : JsonConverter<IReadOnlyList<Ser
     private static readonly ConditionalWeakTable<ServiceNetworkEndpoints, byte[]> Written = [];
 
     public override IReadOnlyList<ServiceNetworkEndpoints>? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        JsonSerializer.Deserialize(ref reader, JsonWithoutDefaults.Of<IReadOnlyList<ServiceNetworkEndpoints>>());
+        JsonSerializer.Deserialize(ref reader, JsonWithoutDefaults.GetTypeInfo<IReadOnlyList<ServiceNetworkEndpoints>>());
 
     public override void Write(Utf8JsonWriter writer, IReadOnlyList<ServiceNetworkEndpoints> value, JsonSerializerOptions options)
     {

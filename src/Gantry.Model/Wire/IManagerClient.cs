@@ -10,7 +10,7 @@ namespace Gantry.Model.Wire;
 /// </summary>
 public interface IManagerClient
 {
-    Task<WorkerHelloResponse> HelloAsync(WorkerHello hello, CancellationToken ct);
+    Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct);
 
     /// <summary>What the node should run: first the full set, then changes, indefinitely. Also carries requests for streams.</summary>
     IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, CancellationToken ct);
@@ -19,7 +19,7 @@ public interface IManagerClient
     Task ReportAsync(TaskStatusReport report, CancellationToken ct);
 
     /// <returns>The manager's current values, from this response or an earlier one.</returns>
-    Task<HeartbeatResponse> HeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct);
+    Task<HeartbeatResponse> SendHeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct);
 
     /// <summary>Returns when the manager has processed the report.</summary>
     Task ReportAsync(NodeReport report, CancellationToken ct);
@@ -28,12 +28,12 @@ public interface IManagerClient
     /// The login for one pull; null when the cluster has none for that host. Refused to a node without a task that uses
     /// this registry.
     /// </summary>
-    Task<RegistryLogin?> LoginForAsync(NodeId node, string registryHost, CancellationToken ct);
+    Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct);
 
     /// <summary>
     /// One version of a secret or config; null when it no longer exists. Refused to a node without a task that uses it.
     /// </summary>
-    Task<SecretValue?> SecretForAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct);
+    Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct);
 
     /// <summary>Responds to a <see cref="WorkerStreamRequest"/> by opening a separate two-way byte stream.</summary>
     Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct);

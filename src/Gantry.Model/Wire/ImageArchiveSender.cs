@@ -46,7 +46,7 @@ public static class ImageArchiveSender
         while (await archive.ReadAtLeastAsync(block, BlockBytes, throwOnEndOfStream: false, ct) == BlockBytes)
         {
             var isExtension = block[156] is (byte)'x' or (byte)'L' or (byte)'K';
-            var size = (SizeOf(block) + BlockBytes - 1) / BlockBytes * BlockBytes;
+            var size = (ReadEntrySize(block) + BlockBytes - 1) / BlockBytes * BlockBytes;
             if (isExtension)
             {
                 before.Write(block);
@@ -54,7 +54,7 @@ public static class ImageArchiveSender
                 continue;
             }
 
-            var target = leftOut.Contains(NameOf(block)) ? Stream.Null : to;
+            var target = leftOut.Contains(ReadEntryName(block)) ? Stream.Null : to;
             before.Position = 0;
             await before.CopyToAsync(target, ct);
             before.SetLength(0);
@@ -63,10 +63,10 @@ public static class ImageArchiveSender
         }
     }
 
-    private static string NameOf(byte[] header) => Encoding.ASCII.GetString(header, 0, 100).TrimEnd('\0');
+    private static string ReadEntryName(byte[] header) => Encoding.ASCII.GetString(header, 0, 100).TrimEnd('\0');
 
     // Octal digits, or for sizes above 8 GiB a big-endian number whose highest bit is set.
-    private static long SizeOf(byte[] header)
+    private static long ReadEntrySize(byte[] header)
     {
         var field = header.AsSpan(124, 12);
         if ((field[0] & 0x80) == 0)

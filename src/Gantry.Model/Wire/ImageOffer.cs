@@ -20,5 +20,5 @@ public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Lay
     /// <summary>Name of the WebSocket sub-protocol over which clients send images.</summary>
     public const string Protocol = "gantry.image.v1";
 
-    public static ImageOffer None(string problem) => new("", 0, []) { Problem = problem };
+    public static ImageOffer FromProblem(string problem) => new("", 0, []) { Problem = problem };
 }

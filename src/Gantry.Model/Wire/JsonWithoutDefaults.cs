@@ -17,21 +17,21 @@ public static class JsonWithoutDefaults
         TypeInfoResolver = ((IJsonTypeInfoResolver)ModelJsonContext.Default).WithAddedModifier(SkipDefaults),
     };
 
-    public static JsonTypeInfo<T> Of<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
+    public static JsonTypeInfo<T> GetTypeInfo<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
 
-    public static string Write<T>(T value) => JsonSerializer.Serialize(value, Of<T>());
+    public static string Write<T>(T value) => JsonSerializer.Serialize(value, GetTypeInfo<T>());
 
-    public static byte[] WriteBytes<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, Of<T>());
+    public static byte[] WriteBytes<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, GetTypeInfo<T>());
 
     public static void Write<T>(IBufferWriter<byte> to, T value)
     {
         using var writer = new Utf8JsonWriter(to, new JsonWriterOptions { Encoder = Options.Encoder, SkipValidation = true });
-        JsonSerializer.Serialize(writer, value, Of<T>());
+        JsonSerializer.Serialize(writer, value, GetTypeInfo<T>());
     }
 
     /// <exception cref="JsonException">The text is not a <typeparamref name="T"/>.</exception>
     public static T Read<T>(ReadOnlySpan<byte> utf8) =>
-        JsonSerializer.Deserialize(utf8, Of<T>()) ?? throw new JsonException($"Expected {typeof(T).Name}, found null.");
+        JsonSerializer.Deserialize(utf8, GetTypeInfo<T>()) ?? throw new JsonException($"Expected {typeof(T).Name}, found null.");
 
     /// <summary>Whether both lists serialize to the same JSON.</summary>
     /// <remarks>
@@ -44,10 +44,10 @@ public static class JsonWithoutDefaults
     private static void SkipDefaults(JsonTypeInfo type)
     {
         foreach (var property in type.Properties)
-            property.ShouldSerialize = WhenNotDefault(property);
+            property.ShouldSerialize = CreateShouldSerialize(property);
     }
 
-    private static Func<object, object?, bool>? WhenNotDefault(JsonPropertyInfo property)
+    private static Func<object, object?, bool>? CreateShouldSerialize(JsonPropertyInfo property)
     {
         var isDerived = property.Set is null && property.AssociatedParameter is null;
         if (isDerived)

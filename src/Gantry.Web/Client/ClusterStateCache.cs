@@ -58,7 +58,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
 
     public LiveList<Deployment> Deployments { get; } = new(WatchableApiLists.Deployments);
 
-    public LiveList<EventItem> Events { get; } = new(WatchableApiLists.Events(stack: null));
+    public LiveList<EventItem> Events { get; } = new(WatchableApiLists.ListEvents(stack: null));
 
     public IEnumerable<NodeItem> TroubledNodes => Nodes.Items.Where(n => n.Problem is not null || n.State is not (NodeState.Ready or NodeState.Unknown));
 
@@ -94,7 +94,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     public bool NeedsLogin { get; private set; }
 
     /// <param name="stack">Null: in the whole cluster.</param>
-    public bool May(Role role, string? stack = null) =>
+    public bool HasRole(Role role, string? stack = null) =>
         Me is { } me && (me.Role >= role || (stack is not null && me.Stacks.TryGetValue(stack, out var here) && here >= role));
 
     public void Start()
@@ -154,7 +154,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
                     if (!isOpen)
                     {
                         isOpen = true;
-                        await ReconnectedAsync();
+                        await OnReconnectedAsync();
                     }
 
                     _refusals.Remove(list);
@@ -170,7 +170,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             }
             catch (ApiException refused) when (!refused.IsUnanswered)
             {
-                list.Refuse();
+                list.MarkRejected();
 
                 // The page of a removed object reports the removal itself.
                 if (refused.Status != HttpStatusCode.NotFound)
@@ -215,7 +215,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         _pause = time.GetElapsedTime(begin) is var took && took > Burst ? took * TimesRendering : Burst;
     }
 
-    private async Task ReconnectedAsync()
+    private async Task OnReconnectedAsync()
     {
         _open++;
         if (!_wasLost || System is not { } before)

@@ -16,17 +16,17 @@ public sealed partial record EditedStackFiles(IReadOnlyList<BundleFile> Compose,
 
     public BundleFile? Find(string? path) => All.FirstOrDefault(f => f.Path == path);
 
-    public EditedStackFiles Change(string path, string content)
+    public EditedStackFiles WithContent(string path, string content)
     {
-        return new EditedStackFiles(Changed(Compose), Changed(Named));
+        return new EditedStackFiles(ReplaceContent(Compose), ReplaceContent(Named));
 
-        IReadOnlyList<BundleFile> Changed(IReadOnlyList<BundleFile> files) => [.. files.Select(f => f.Path == path ? f with { Content = content } : f)];
+        IReadOnlyList<BundleFile> ReplaceContent(IReadOnlyList<BundleFile> files) => [.. files.Select(f => f.Path == path ? f with { Content = content } : f)];
     }
 
     /// <summary>
     /// Adds an empty file. Its name determines whether it is a compose override file or a referenced file.
     /// </summary>
-    public EditedStackFiles Add(string path) => ComposeName().IsMatch(path)
+    public EditedStackFiles Add(string path) => ComposeNameRegex().IsMatch(path)
         ? this with { Compose = [.. Compose, new BundleFile(path, "")] }
         : this with { Named = [.. Named, new BundleFile(path, "")] };
 
@@ -35,5 +35,5 @@ public sealed partial record EditedStackFiles(IReadOnlyList<BundleFile> Compose,
     public Bundle ToBundle() => new(Compose, Named, new Dictionary<string, string>(), []) { EnvFile = Find(EnvFile)?.Path };
 
     [GeneratedRegex(@"^(docker-)?compose(\.[^/]+)?\.ya?ml$")]
-    private static partial Regex ComposeName();
+    private static partial Regex ComposeNameRegex();
 }

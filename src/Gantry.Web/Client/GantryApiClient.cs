@@ -129,14 +129,14 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     {
         try
         {
-            return await SendAsync(Request(), until, ct);
+            return await SendAsync(CreateRequest(), until, ct);
         }
         catch (ApiException aborted) when (aborted.IsUnanswered)
         {
-            return await SendAsync(Request(), until, ct);
+            return await SendAsync(CreateRequest(), until, ct);
         }
 
-        HttpRequestMessage Request()
+        HttpRequestMessage CreateRequest()
         {
             var request = new HttpRequestMessage(HttpMethod.Get, path);
             request.SetBrowserResponseStreamingEnabled(until == ResponseHeadersRead);

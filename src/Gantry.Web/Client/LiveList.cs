@@ -29,7 +29,7 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
         {
             _items[resource.IdOf(item)] = item;
             if (resource.TimeOf is { } timeOf && _items.Count > MostGrown)
-                KeepNewest(timeOf);
+                TrimToNewest(timeOf);
         }
         else if (change.Change is { } removed)
         {
@@ -38,9 +38,9 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
     }
 
     /// <summary>Marks the list as refused by the server, so that pages stop waiting for it.</summary>
-    public void Refuse() => IsLoaded = true;
+    public void MarkRejected() => IsLoaded = true;
 
-    private void KeepNewest(Func<T, DateTimeOffset> timeOf)
+    private void TrimToNewest(Func<T, DateTimeOffset> timeOf)
     {
         foreach (var old in _items.OrderByDescending(i => timeOf(i.Value)).Skip(MostGrown / 2).ToList())
             _items.Remove(old.Key);

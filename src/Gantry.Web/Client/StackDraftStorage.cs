@@ -11,14 +11,14 @@ public sealed class StackDraftStorage(IJSRuntime browser)
 {
     /// <param name="page">The stack that is edited; empty for a new one.</param>
     public async Task<StackDraft?> FindAsync(string page) =>
-        await browser.InvokeAsync<string?>("sessionStorage.getItem", KeyOf(page)) is { } text ? JsonSerializer.Deserialize(text, WebUiJsonContext.Default.StackDraft) : null;
+        await browser.InvokeAsync<string?>("sessionStorage.getItem", GetKey(page)) is { } text ? JsonSerializer.Deserialize(text, WebUiJsonContext.Default.StackDraft) : null;
 
-    public async Task KeepAsync(string page, StackDraft draft) =>
-        await browser.InvokeVoidAsync("sessionStorage.setItem", KeyOf(page), JsonSerializer.Serialize(draft, WebUiJsonContext.Default.StackDraft));
+    public async Task SaveAsync(string page, StackDraft draft) =>
+        await browser.InvokeVoidAsync("sessionStorage.setItem", GetKey(page), JsonSerializer.Serialize(draft, WebUiJsonContext.Default.StackDraft));
 
-    public async Task RemoveAsync(string page) => await browser.InvokeVoidAsync("sessionStorage.removeItem", KeyOf(page));
+    public async Task RemoveAsync(string page) => await browser.InvokeVoidAsync("sessionStorage.removeItem", GetKey(page));
 
-    private static string KeyOf(string page) => $"draft:{page}";
+    private static string GetKey(string page) => $"draft:{page}";
 }
 
 /// <summary>Files that are not deployed yet.</summary>

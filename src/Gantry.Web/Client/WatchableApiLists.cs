@@ -14,7 +14,7 @@ public static class WatchableApiLists
     public static WatchableApiList<ServiceSummary> Services { get; } = new("v1/services", s => $"{s.Id}", () => WebUiJsonContext.Default.ListResponseServiceSummary, () => WebUiJsonContext.Default.WatchEventServiceSummary);
 
     /// <summary>The services including their specs, which only a few pages need.</summary>
-    public static WatchableApiList<ServiceItem> ServicesOf(string stack) => new($"v1/stacks/{stack}/services", s => $"{s.Id}", () => ApiJsonContext.Default.ListResponseServiceItem, () => ApiJsonContext.Default.WatchEventServiceItem);
+    public static WatchableApiList<ServiceItem> ListStackServices(string stack) => new($"v1/stacks/{stack}/services", s => $"{s.Id}", () => ApiJsonContext.Default.ListResponseServiceItem, () => ApiJsonContext.Default.WatchEventServiceItem);
 
     public static WatchableApiList<TaskItem> Tasks { get; } = new("v1/tasks", t => $"{t.Id}", () => ApiJsonContext.Default.ListResponseTaskItem, () => ApiJsonContext.Default.WatchEventTaskItem);
 
@@ -40,25 +40,25 @@ public static class WatchableApiLists
     public static WatchableApiList<UserItem> Users { get; } = new("v1/users", u => u.Name, () => ApiJsonContext.Default.ListResponseUserItem, () => ApiJsonContext.Default.WatchEventUserItem);
 
     /// <param name="kind"><c>secrets</c> or <c>configs</c>.</param>
-    public static WatchableApiList<SecretItem> Secrets(string kind) => new($"v1/{kind}", s => s.Name, () => ApiJsonContext.Default.ListResponseSecretItem, () => ApiJsonContext.Default.WatchEventSecretItem);
+    public static WatchableApiList<SecretItem> ListSecrets(string kind) => new($"v1/{kind}", s => s.Name, () => ApiJsonContext.Default.ListResponseSecretItem, () => ApiJsonContext.Default.WatchEventSecretItem);
 
-    public static WatchableApiList<SecretVersionItem> SecretVersions(string kind, string name) =>
+    public static WatchableApiList<SecretVersionItem> ListSecretVersions(string kind, string name) =>
         new($"v1/{kind}/{Uri.EscapeDataString(name)}/versions", v => $"{v.Version}", () => ApiJsonContext.Default.ListResponseSecretVersionItem, () => ApiJsonContext.Default.WatchEventSecretVersionItem);
 
-    public static WatchableApiList<StackRevisionItem> Revisions(string stack) =>
+    public static WatchableApiList<StackRevisionItem> ListRevisions(string stack) =>
         new($"v1/stacks/{stack}/revisions", r => $"{r.Revision}", () => ApiJsonContext.Default.ListResponseStackRevisionItem, () => ApiJsonContext.Default.WatchEventStackRevisionItem);
 
-    public static WatchableApiList<JobRun> Runs(string service) =>
+    public static WatchableApiList<JobRun> ListRuns(string service) =>
         new($"v1/services/{service}/runs", r => $"{r.Number}", () => ApiJsonContext.Default.ListResponseJobRun, () => ApiJsonContext.Default.WatchEventJobRun);
 
     /// <summary>The current tasks of a service's slots, and those before them.</summary>
-    public static WatchableApiList<TaskItem> TasksOf(string service) => Tasks with { Path = $"v1/tasks?service={service}&previous=true" };
+    public static WatchableApiList<TaskItem> ListServiceTasks(string service) => Tasks with { Path = $"v1/tasks?service={service}&previous=true" };
 
-    public static WatchableApiList<DrainBlockingTask> Leaving(string node) =>
+    public static WatchableApiList<DrainBlockingTask> ListDrainBlockers(string node) =>
         new($"v1/nodes/{node}/leaving", t => $"{t.Id}", () => ApiJsonContext.Default.ListResponseDrainBlockingTask, () => ApiJsonContext.Default.WatchEventDrainBlockingTask);
 
     /// <summary>The newest <see cref="FirstEvents"/>, and all that follow.</summary>
     /// <param name="stack">Null: of the whole cluster.</param>
-    public static WatchableApiList<EventItem> Events(string? stack) =>
+    public static WatchableApiList<EventItem> ListEvents(string? stack) =>
         new($"v1/events?limit={FirstEvents}{(stack is null ? "" : $"&stack={stack}")}", e => $"{e.Revision} {e.Event.At:O} {e.Event.Message}", () => ApiJsonContext.Default.ListResponseEventItem, () => ApiJsonContext.Default.WatchEventEventItem) { TimeOf = e => e.Event.At };
 }

@@ -9,9 +9,9 @@ public sealed class ThemeStyle : MudThemeProvider
     protected override void BuildRenderTree(RenderTreeBuilder __builder)
     {
         __builder.OpenElement(0, "style");
-        __builder.AddContent(1, string.Concat(RulesIn(BuildMudBlazorScrollbar()), RulesIn(BuildTheme())));
+        __builder.AddContent(1, string.Concat(ExtractRules(BuildMudBlazorScrollbar()), ExtractRules(BuildTheme())));
         __builder.CloseElement();
     }
 
-    private static ReadOnlySpan<char> RulesIn(string markup) => markup.AsSpan()[(markup.IndexOf('>', StringComparison.Ordinal) + 1)..markup.LastIndexOf('<')];
+    private static ReadOnlySpan<char> ExtractRules(string markup) => markup.AsSpan()[(markup.IndexOf('>', StringComparison.Ordinal) + 1)..markup.LastIndexOf('<')];
 }

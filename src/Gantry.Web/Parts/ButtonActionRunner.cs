@@ -19,12 +19,12 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
         try
         {
             await change();
-            Say(done, command, Severity.Normal);
+            ShowToast(done, command, Severity.Normal);
             return true;
         }
         catch (ApiException refused)
         {
-            Refuse(refused.Message);
+            ShowRejection(refused.Message);
             return false;
         }
     }
@@ -48,12 +48,12 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
         () => api.SendAsync(HttpMethod.Post, $"v1/stacks/{stack}/rollback?revision={revision}{(runsJobs ? "&runJobs=true" : "")}"));
 
     /// <summary>Shows why a requested action was not performed.</summary>
-    public void Refuse(string reason) => Say(reason, command: null, Severity.Error);
+    public void ShowRejection(string reason) => ShowToast(reason, command: null, Severity.Error);
 
     /// <summary>
     /// Shows a notification. It replaces the previous one, unless that is an error that the user must read.
     /// </summary>
-    private void Say(string text, string? command, Severity severity)
+    private void ShowToast(string text, string? command, Severity severity)
     {
         if (_done is not null)
             toasts.Remove(_done);

@@ -46,7 +46,7 @@ public sealed class Column<T> : ComponentBase
 /// <param name="Command">What prints the same.</param>
 public sealed record ItemInspection<T>(JsonTypeInfo<T> Type, Func<T, string> Command)
 {
-    public string JsonOf(T item)
+    public string ToJson(T item)
     {
         var json = new ArrayBufferWriter<byte>();
 

@@ -8,9 +8,9 @@ public static partial class LogLineSeverityParser
     /// <summary>The level is near the beginning: later, the same word is part of a sentence.</summary>
     private const int Beginning = 80;
 
-    public static LogLineSeverity Of(string line)
+    public static LogLineSeverity Parse(string line)
     {
-        var match = Word().Match(line, 0, Math.Min(line.Length, Beginning));
+        var match = WordRegex().Match(line, 0, Math.Min(line.Length, Beginning));
         return !match.Success ? LogLineSeverity.None : char.ToLowerInvariant(match.Value[0]) switch
         {
             'w' => LogLineSeverity.Warning,
@@ -20,5 +20,5 @@ public static partial class LogLineSeverityParser
     }
 
     [GeneratedRegex(@"\b(error|err|fatal|critical|crit|panic|emerg|fail|warning|warn|debug|dbg|trace)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Word();
+    private static partial Regex WordRegex();
 }

@@ -7,7 +7,7 @@ namespace Gantry.Web.Parts;
 /// <summary>Formats states with the same terms as the command line.</summary>
 public static class ObjectStateFormatter
 {
-    public static string Of(NodeItem node) => node switch
+    public static string FormatState(NodeItem node) => node switch
     {
         { State: NodeState.EngineDown } => "engine down",
         { State: not NodeState.Ready } => $"{node.State}".ToLowerInvariant(),
@@ -17,10 +17,10 @@ public static class ObjectStateFormatter
     };
 
     /// <returns>Why the task is in its state; empty if the state needs no explanation.</returns>
-    public static string ReasonOf(TaskItem task) => task.Observed.Reason is var reason && string.Equals(reason.TrimEnd('.'), task.State, StringComparison.OrdinalIgnoreCase) ? "" : reason;
+    public static string FormatReason(TaskItem task) => task.Observed.Reason is var reason && string.Equals(reason.TrimEnd('.'), task.State, StringComparison.OrdinalIgnoreCase) ? "" : reason;
 
     /// <param name="bytes">-1: unknown.</param>
-    public static string Size(double bytes) => bytes < 0 ? "" : ByteSizeFormatter.Text((long)bytes);
+    public static string FormatSize(double bytes) => bytes < 0 ? "" : ByteSizeFormatter.Format((long)bytes);
 
     /// <summary>Returns the state of a service, with <c>down</c> for a degraded one that has no ready task.</summary>
     public static string FormatServiceState(string state, int readyTasks) => state == "degraded" && readyTasks == 0 ? "down" : state;

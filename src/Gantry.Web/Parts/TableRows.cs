@@ -34,13 +34,13 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
         (_order, _round) = (order, _round + 1);
         await slicer.ForEachAsync(present, item =>
         {
-            var row = _byItem.GetValueOrDefault(item) ?? RowOf(item);
+            var row = _byItem.GetValueOrDefault(item) ?? GetOrCreateRow(item);
             (row.Round, row.IsPlaced) = (_round, row.IsPlaced && keepsPlaces);
             if (!row.IsPlaced)
                 unplaced.Add(row);
         });
         if (unplaced.Count > 0 || _sorted.Count != present.Length)
-            await PlaceAsync(unplaced, slicer);
+            await InsertRowsAsync(unplaced, slicer);
 
         var words = query.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (words.Length == 0)
@@ -66,7 +66,7 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
     }
 
     /// <summary>The row of an item that has changed stays the same row: a button in it keeps the focus.</summary>
-    private TableRow<T> RowOf(T item)
+    private TableRow<T> GetOrCreateRow(T item)
     {
         var key = keyOf(item);
         if (_byKey.TryGetValue(key, out var row) && row.Round != _round)
@@ -83,7 +83,7 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
     }
 
     // Into a new list: the table shows the old one meanwhile.
-    private async Task PlaceAsync(List<TableRow<T>> unplaced, TimeSlicer slicer)
+    private async Task InsertRowsAsync(List<TableRow<T>> unplaced, TimeSlicer slicer)
     {
         var sorted = new List<TableRow<T>>(_sorted.Count + unplaced.Count);
         await slicer.ForEachAsync(_sorted, row =>

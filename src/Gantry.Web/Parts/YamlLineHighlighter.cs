@@ -6,10 +6,10 @@ namespace Gantry.Web.Parts;
 public static partial class YamlLineHighlighter
 {
     /// <returns>Pieces with their CSS class, which together are the line.</returns>
-    public static IEnumerable<(string Text, string Kind)> Parts(string line)
+    public static IEnumerable<(string Text, string Kind)> Tokenize(string line)
     {
         var at = 0;
-        foreach (Match match in Token().Matches(line))
+        foreach (Match match in TokenRegex().Matches(line))
         {
             if (match.Index > at)
                 yield return (line[at..match.Index], "");
@@ -29,5 +29,5 @@ public static partial class YamlLineHighlighter
         |(?<yaml_value>(?<=[\s\[,:])(true|false|null|\d+(\.\d+)?)(?=[\s,\]}]|$))
         |(?<yaml_anchor>(?<=\s)[&*]\w+|<<(?=:))
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant)]
-    private static partial Regex Token();
+    private static partial Regex TokenRegex();
 }

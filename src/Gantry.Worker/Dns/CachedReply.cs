@@ -20,14 +20,14 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
 
     /// <summary>Reads how long a reply may be used (RFC 2181 5.2, RFC 2308). Pure.</summary>
     /// <returns>Null if it must not be used again.</returns>
-    public static CachedReply? Of(byte[] reply, in DnsQuery query, long now)
+    public static CachedReply? FromPacket(byte[] reply, in DnsQuery query, long now)
     {
         if ((reply[2] & Truncated) != 0 || (ResponseCode)(reply[3] & 0xF) is not (ResponseCode.NoError or ResponseCode.NameError))
             return null;
 
-        var answers = Word(reply, 6);
+        var answers = ReadUInt16(reply, 6);
         var (at, hasAuthority, ttls) = (query.QuestionEnd, false, new List<(int, uint Seconds)>());
-        for (var records = answers + Word(reply, 8) + Word(reply, 10); records > 0; records--)
+        for (var records = answers + ReadUInt16(reply, 8) + ReadUInt16(reply, 10); records > 0; records--)
         {
             if (!TryReadRecord(reply, ref at, out var type, out var ttl))
                 return null;
@@ -44,7 +44,7 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
     }
 
     /// <returns>A copy with shorter times to live; null if the reply has expired.</returns>
-    public byte[]? After(TimeSpan age)
+    public byte[]? CopyWithAge(TimeSpan age)
     {
         if (age >= Lifetime)
             return null;
@@ -62,20 +62,20 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
         (type, ttl) = (0, default);
         if (!DnsNameEncoder.TryStepOver(reply, ref at) || at + headBytes > reply.Length)
             return false;
-        type = Word(reply, at);
-        ttl = (at + 4, TtlAt(reply, at + 4));
-        at += headBytes + Word(reply, at + 8);
+        type = ReadUInt16(reply, at);
+        ttl = (at + 4, ReadTtl(reply, at + 4));
+        at += headBytes + ReadUInt16(reply, at + 8);
         if (at > reply.Length)
             return false;
 
         // The last field of the SOA record is the TTL for negative caching.
         if (type == RecordType.Soa)
-            ttl.Seconds = Math.Min(ttl.Seconds, TtlAt(reply, at - sizeof(uint)));
+            ttl.Seconds = Math.Min(ttl.Seconds, ReadTtl(reply, at - sizeof(uint)));
         return true;
     }
 
     // Times with the highest bit count as none (RFC 2181 8).
-    private static uint TtlAt(byte[] reply, int at) => BinaryPrimitives.ReadUInt32BigEndian(reply.AsSpan(at)) is <= int.MaxValue and var ttl ? ttl : 0;
+    private static uint ReadTtl(byte[] reply, int at) => BinaryPrimitives.ReadUInt32BigEndian(reply.AsSpan(at)) is <= int.MaxValue and var ttl ? ttl : 0;
 
-    private static ushort Word(byte[] reply, int at) => BinaryPrimitives.ReadUInt16BigEndian(reply.AsSpan(at));
+    private static ushort ReadUInt16(byte[] reply, int at) => BinaryPrimitives.ReadUInt16BigEndian(reply.AsSpan(at));
 }

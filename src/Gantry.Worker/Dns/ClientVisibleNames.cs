@@ -27,7 +27,7 @@ internal sealed class ClientVisibleNames
 
     /// <summary>The names that a container of a stack on these networks sees.</summary>
     /// <param name="own">Names that resolve to the container itself if they have no other address.</param>
-    public static ClientVisibleNames Of(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, ExternalLookupPolicy outside, Dictionary<string, NameTarget[]>? own = null) =>
+    public static ClientVisibleNames CreateForContainer(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, ExternalLookupPolicy outside, Dictionary<string, NameTarget[]>? own = null) =>
         new(networks, servers, stack, onlyFullNames: false, own)
         {
             Outside = outside,
@@ -38,7 +38,7 @@ internal sealed class ClientVisibleNames
     /// The names that the host sees: full names of every network. Short names are excluded, because they mean a
     /// different service in every stack. So is IPv6: all nodes have the same address there, and no answer would come back.
     /// </summary>
-    public static ClientVisibleNames OfHost(IReadOnlyList<NetworkNameIndex> networks) => new(networks, [], stack: null, onlyFullNames: true);
+    public static ClientVisibleNames CreateForHost(IReadOnlyList<NetworkNameIndex> networks) => new(networks, [], stack: null, onlyFullNames: true);
 
     /// <returns>Null if this client may not see the name; empty if the service has neither a virtual address nor a replica in service.</returns>
     /// <remarks>
@@ -51,11 +51,11 @@ internal sealed class ClientVisibleNames
         if (_stack is not null)
         {
             foreach (var network in _networks)
-                found = FirstWithAddress(found, network.FindIn(_stack, name));
+                found = SelectFirstWithAddress(found, network.FindIn(_stack, name));
         }
 
         found ??= FindOnAny(name, onlyFullNames: true) ?? (_onlyFullNames ? null : FindOnAny(name, onlyFullNames: false));
-        return FirstWithAddress(found, _own?.GetValueOrDefault(name));
+        return SelectFirstWithAddress(found, _own?.GetValueOrDefault(name));
     }
 
     /// <param name="targets">
@@ -69,13 +69,13 @@ internal sealed class ClientVisibleNames
     {
         IReadOnlyList<NameTarget>? found = null;
         foreach (var network in _networks)
-            found = FirstWithAddress(found, network.Find(name, onlyFullNames));
+            found = SelectFirstWithAddress(found, network.Find(name, onlyFullNames));
         return found;
     }
 
     // Only the first network with an address answers: mixing networks would return the same replica twice.
     // A virtual address without replicas gives way to an address at which something answers.
-    private static IReadOnlyList<NameTarget>? FirstWithAddress(IReadOnlyList<NameTarget>? found, IReadOnlyList<NameTarget>? next) =>
+    private static IReadOnlyList<NameTarget>? SelectFirstWithAddress(IReadOnlyList<NameTarget>? found, IReadOnlyList<NameTarget>? next) =>
         found switch
         {
             null or [] => next ?? found,
@@ -84,6 +84,6 @@ internal sealed class ClientVisibleNames
         };
 
     /// <returns>The full name of the replica or service at this address, or null if it is on none of this client's networks.</returns>
-    public string? NameOf(IPAddress address) =>
-        _networks.Select(network => network.NameOf(address)).FirstOrDefault(name => name is not null);
+    public string? FindName(IPAddress address) =>
+        _networks.Select(network => network.FindName(address)).FirstOrDefault(name => name is not null);
 }

@@ -42,39 +42,39 @@ internal static class DnsAnswerPolicy
         if (query is { Type: RecordType.Soa or RecordType.Any, Name: NetworkNameIndex.Domain })
             return Zone;
         if (view.Find(query.Name) is { } targets)
-            return OfName(query, view, targets);
+            return DecideName(query, view, targets);
         if (SrvQueryName.Parse(query.Name) is { } service && (view.Find(service.Host) is not null || IsOurs(service.Host)))
-            return OfPort(query.Type, service, view.Find(service.Host));
-        if (ReverseAddress(query.Name) is { } address && names.Owns(address))
-            return Reverse(query.Type, view.NameOf(address));
+            return DecidePort(query.Type, service, view.Find(service.Host));
+        if (ParseReverseAddress(query.Name) is { } address && names.Owns(address))
+            return DecideReverse(query.Type, view.FindName(address));
 
-        return IsOurs(query.Name) ? NoSuchName : OfOutsideName(view.Outside);
+        return IsOurs(query.Name) ? NoSuchName : DecideExternalName(view.Outside);
     }
 
     // The query has waited for its client to be listed. Without a reply the client asks again.
-    private static DnsDecision OfOutsideName(ExternalLookupPolicy access) => access == ExternalLookupPolicy.Allowed ? Forward : access == ExternalLookupPolicy.Denied ? Refused : Drop;
+    private static DnsDecision DecideExternalName(ExternalLookupPolicy access) => access == ExternalLookupPolicy.Allowed ? Forward : access == ExternalLookupPolicy.Denied ? Refused : Drop;
 
-    private static DnsDecision OfName(in DnsQuery query, ClientVisibleNames view, IReadOnlyList<NameTarget> targets) => query.Type switch
+    private static DnsDecision DecideName(in DnsQuery query, ClientVisibleNames view, IReadOnlyList<NameTarget> targets) => query.Type switch
     {
-        RecordType.Srv when SrvQueryName.AllOf(targets) is { Count: > 0 } records => new DnsDecision.ServiceRecords(records),
+        RecordType.Srv when SrvQueryName.GetAllRecords(targets) is { Count: > 0 } records => new DnsDecision.ServiceRecords(records),
         RecordType.Aaaa when view.FindIpv6(query.Name, targets) is { Count: > 0 } ipv6 => new DnsDecision.Addresses(ipv6),
         RecordType.A or RecordType.Any when targets.Count > 0 => new DnsDecision.Addresses(targets),
         _ => NoData,
     };
 
     // The ports of a service without replicas are unknown, so any may exist.
-    private static DnsDecision OfPort(ushort type, in SrvQueryName question, IReadOnlyList<NameTarget>? targets)
+    private static DnsDecision DecidePort(ushort type, in SrvQueryName question, IReadOnlyList<NameTarget>? targets)
     {
         if (targets is null)
             return NoSuchName;
         if (question.Port is null || targets.Count == 0)
             return NoData;
-        if (question.In(targets) is not { Count: > 0 } records)
+        if (question.GetMatchingRecords(targets) is not { Count: > 0 } records)
             return NoSuchName;
         return type is RecordType.Srv or RecordType.Any ? new DnsDecision.ServiceRecords(records) : NoData;
     }
 
-    private static DnsDecision Reverse(ushort type, string? name)
+    private static DnsDecision DecideReverse(ushort type, string? name)
     {
         if (name is null)
             return NoSuchName;
@@ -91,10 +91,10 @@ internal static class DnsAnswerPolicy
         return last.Length == name.Length || !last.ContainsAnyExceptInRange('0', '9') || $".{name}".EndsWith($".{NetworkNameIndex.Domain}", StringComparison.Ordinal);
     }
 
-    private static IPAddress? ReverseAddress(string name)
+    private static IPAddress? ParseReverseAddress(string name)
     {
         if (!name.EndsWith(ReverseSuffix, StringComparison.Ordinal))
-            return ReverseIpv6Address(name);
+            return ParseReverseIpv6Address(name);
 
         Span<byte> octets = stackalloc byte[4];
         var at = octets.Length;
@@ -108,7 +108,7 @@ internal static class DnsAnswerPolicy
     }
 
     // A label for each hexadecimal digit, the last first (RFC 3596 2.5).
-    private static IPAddress? ReverseIpv6Address(string name) =>
+    private static IPAddress? ParseReverseIpv6Address(string name) =>
         name.EndsWith(ReverseIpv6Suffix, StringComparison.Ordinal) && name[..^ReverseIpv6Suffix.Length].Split('.') is { Length: 32 } digits && digits.All(d => d is [var one] && char.IsAsciiHexDigit(one))
             ? new IPAddress(Convert.FromHexString(string.Concat(digits.Reverse())))
             : null;

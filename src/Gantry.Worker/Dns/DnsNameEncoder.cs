@@ -8,7 +8,7 @@ internal static class DnsNameEncoder
     private const int MaxName = 253;
 
     /// <summary>Whether a packet can hold the name.</summary>
-    public static bool Fits(string name)
+    public static bool CanEncode(string name)
     {
         foreach (var label in name.AsSpan().Split('.'))
         {
@@ -20,9 +20,9 @@ internal static class DnsNameEncoder
     }
 
     /// <summary>Length in a packet, without compression.</summary>
-    public static int BytesOf(string name) => name.Length + 2;
+    public static int GetByteCount(string name) => name.Length + 2;
 
-    /// <param name="name">One that <see cref="Fits"/>, of ASCII characters.</param>
+    /// <param name="name">One that <see cref="CanEncode"/>, of ASCII characters.</param>
     public static void Write(Span<byte> buffer, string name)
     {
         var at = 0;

@@ -30,23 +30,23 @@ internal readonly record struct DnsQuery(
         if (packet.Length < HeaderBytes)
             return QueryParseResult.NotAQuery;
 
-        var flags = Word(packet, 2);
-        query = new DnsQuery(Word(packet, 0), flags, "", 0, 0, HeaderBytes, false, 0, false, SmallestPayload);
+        var flags = ReadUInt16(packet, 2);
+        query = new DnsQuery(ReadUInt16(packet, 0), flags, "", 0, 0, HeaderBytes, false, 0, false, SmallestPayload);
         if ((flags & ReplyFlag) != 0)
             return QueryParseResult.NotAQuery;
         if ((flags & OperationMask) != 0)
             return QueryParseResult.OtherOperation;
-        if (Word(packet, 4) != 1 || !TryReadName(packet, out var name, out var end) || end + 4 > packet.Length)
+        if (ReadUInt16(packet, 4) != 1 || !TryReadName(packet, out var name, out var end) || end + 4 > packet.Length)
             return QueryParseResult.Malformed;
 
         query = query with
         {
             Name = name,
-            Type = Word(packet, end),
-            Class = Word(packet, end + 2),
+            Type = ReadUInt16(packet, end),
+            Class = ReadUInt16(packet, end + 2),
             QuestionEnd = end + 4,
         };
-        var records = Word(packet, 6) + Word(packet, 8) + Word(packet, 10);
+        var records = ReadUInt16(packet, 6) + ReadUInt16(packet, 8) + ReadUInt16(packet, 10);
         return TryReadEdns(packet, records, ref query) ? QueryParseResult.Query : QueryParseResult.Malformed;
     }
 
@@ -102,8 +102,8 @@ internal readonly record struct DnsQuery(
             if (!DnsNameEncoder.TryStepOver(packet, ref at) || at + 10 > packet.Length)
                 return false;
 
-            var type = Word(packet, at);
-            var dataBytes = Word(packet, at + 8);
+            var type = ReadUInt16(packet, at);
+            var dataBytes = ReadUInt16(packet, at + 8);
             if (type == RecordType.Opt)
             {
                 if (!isRoot || query.HasEdns)
@@ -111,7 +111,7 @@ internal readonly record struct DnsQuery(
                 query = query with
                 {
                     HasEdns = true,
-                    PayloadBytes = Math.Max(SmallestPayload, (int)Word(packet, at + 2)),
+                    PayloadBytes = Math.Max(SmallestPayload, (int)ReadUInt16(packet, at + 2)),
                     EdnsVersion = packet[at + 5],
                     DnssecOk = (packet[at + 6] & 0x80) != 0,
                 };
@@ -125,7 +125,7 @@ internal readonly record struct DnsQuery(
         return true;
     }
 
-    private static ushort Word(ReadOnlySpan<byte> packet, int at) => BinaryPrimitives.ReadUInt16BigEndian(packet[at..]);
+    private static ushort ReadUInt16(ReadOnlySpan<byte> packet, int at) => BinaryPrimitives.ReadUInt16BigEndian(packet[at..]);
 }
 
 /// <summary>The result of parsing a packet.</summary>

@@ -13,7 +13,7 @@ internal sealed class DnsQueryHandler(
 
     private uint _answers = seed;
 
-    public bool Knows(IPAddress client) => names().ViewOf(client) is not null;
+    public bool IsKnownClient(IPAddress client) => names().FindView(client) is not null;
 
     /// <summary>Answers the query from memory if possible.</summary>
     /// <param name="length">Length of the reply; 0 if there is none (yet).</param>
@@ -24,14 +24,14 @@ internal sealed class DnsQueryHandler(
         counters.CountQuery();
         length = 0;
         var table = names();
-        var view = table.ViewOf(client);
+        var view = table.FindView(client);
         var reading = DnsQuery.Read(packet, out query);
         var decision = DnsAnswerPolicy.Decide(reading, query, view, table);
-        if (MayChange(reading, decision, table, client))
+        if (CanAnswerChange(reading, decision, table, client))
             return true;
         if (decision is DnsDecision.Forward && upstreams.Find(query, view?.Servers ?? []) is { } known)
         {
-            length = DnsReplyWriter.WriteForwarded(reply, known, packet, query, DnsReplyWriter.Limit(query, overTcp));
+            length = DnsReplyWriter.WriteForwarded(reply, known, packet, query, DnsReplyWriter.GetSizeLimit(query, overTcp));
             counters.CountAnswered();
             return false;
         }
@@ -48,7 +48,7 @@ internal sealed class DnsQueryHandler(
             return true;
         Count(decision);
         if (decision is not DnsDecision.Drop)
-            length = DnsReplyWriter.Write(reply, packet, query, decision, DnsReplyWriter.Limit(query, overTcp), NextOrder());
+            length = DnsReplyWriter.Write(reply, packet, query, decision, DnsReplyWriter.GetSizeLimit(query, overTcp), GetNextRotation());
         return false;
     }
 
@@ -56,16 +56,16 @@ internal sealed class DnsQueryHandler(
     public async Task<int> ForwardAsync(
         ReadOnlyMemory<byte> packet, DnsQuery query, IPAddress client, bool overTcp, Memory<byte> reply, CancellationToken ct)
     {
-        var limit = DnsReplyWriter.Limit(query, overTcp);
-        await starting.WaitWhileAsync(() => MayChange(QueryParseResult.Query, DecideNow(query, client), names(), client), ct);
+        var limit = DnsReplyWriter.GetSizeLimit(query, overTcp);
+        await starting.WaitWhileAsync(() => CanAnswerChange(QueryParseResult.Query, DecideNow(query, client), names(), client), ct);
         if (DecideNow(query, client) is not DnsDecision.Forward and var decision)
         {
             Count(decision);
-            return decision is DnsDecision.Drop ? 0 : DnsReplyWriter.Write(reply.Span, packet.Span, query, decision, limit, NextOrder());
+            return decision is DnsDecision.Drop ? 0 : DnsReplyWriter.Write(reply.Span, packet.Span, query, decision, limit, GetNextRotation());
         }
 
         counters.CountForwarded();
-        var own = names().ViewOf(client)?.Servers ?? [];
+        var own = names().FindView(client)?.Servers ?? [];
         if (await upstreams.QueryAsync(packet, query, own, ct) is { } answer)
             return DnsReplyWriter.WriteForwarded(reply.Span, answer, packet.Span, query, limit);
 
@@ -77,12 +77,12 @@ internal sealed class DnsQueryHandler(
     private DnsDecision DecideNow(in DnsQuery query, IPAddress client)
     {
         var table = names();
-        return DnsAnswerPolicy.Decide(QueryParseResult.Query, query, table.ViewOf(client), table);
+        return DnsAnswerPolicy.Decide(QueryParseResult.Query, query, table.FindView(client), table);
     }
 
-    private bool MayChange(QueryParseResult reading, DnsDecision decision, NameTable table, IPAddress client) =>
+    private bool CanAnswerChange(QueryParseResult reading, DnsDecision decision, NameTable table, IPAddress client) =>
         reading == QueryParseResult.Query && decision is DnsDecision.Drop or DnsDecision.EmptyReply { Code: ResponseCode.NameError }
-        && starting.IsAnyExpected && !table.Lists(client);
+        && starting.IsAnyExpected && !table.ContainsClient(client);
 
     private void Count(DnsDecision decision)
     {
@@ -95,7 +95,7 @@ internal sealed class DnsQueryHandler(
     }
 
     // With a plain counter, a client that alternates between two names would always get the same half of the replicas.
-    private uint NextOrder()
+    private uint GetNextRotation()
     {
         var mixed = Interlocked.Increment(ref _answers) * 0x9E3779B1u;
         mixed = (mixed ^ (mixed >> 16)) * 0x85EBCA6Bu;

@@ -22,7 +22,7 @@ internal static class DnsReplyWriter
     private const int OptBytes = 11;
 
     /// <summary>The largest reply that this client accepts.</summary>
-    public static int Limit(in DnsQuery query, bool overTcp) =>
+    public static int GetSizeLimit(in DnsQuery query, bool overTcp) =>
         overTcp ? ushort.MaxValue : Math.Min(query.PayloadBytes, LargestUdpPayload);
 
     /// <param name="packet">The query's bytes; its question is copied unchanged, including letter case.</param>
@@ -47,7 +47,7 @@ internal static class DnsReplyWriter
     }
 
     /// <summary>The flags of a query that matter to an upstream.</summary>
-    public static ushort UpstreamFlags(in DnsQuery query) => (ushort)(query.Flags & (RecursionDesired | AuthenticData | CheckingDisabled));
+    public static ushort GetUpstreamFlags(in DnsQuery query) => (ushort)(query.Flags & (RecursionDesired | AuthenticData | CheckingDisabled));
 
     /// <summary>Writes the query for an upstream: only the question and its options, nothing else from the client's packet.</summary>
     /// <returns>The length.</returns>
@@ -56,7 +56,7 @@ internal static class DnsReplyWriter
     {
         packet[..query.QuestionEnd].CopyTo(buffer);
         var at = query.QuestionEnd;
-        WriteHeader(buffer, UpstreamFlags(query), query.QuestionEnd, 0, 0, query.HasEdns ? 1 : 0);
+        WriteHeader(buffer, GetUpstreamFlags(query), query.QuestionEnd, 0, 0, query.HasEdns ? 1 : 0);
         BinaryPrimitives.WriteUInt16BigEndian(buffer, id);
         if (query.HasEdns)
             WriteOpt(buffer, ref at, payloadBytes, extendedCode: 0, query.DnssecOk);

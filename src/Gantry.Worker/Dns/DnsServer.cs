@@ -37,7 +37,7 @@ internal sealed partial class DnsServer : BackgroundService
     private NameTable _names = NameTable.Empty;
 
     public DnsServer(DnsSettings settings, TimeProvider time, Random random, ILogger<DnsServer> log)
-        : this(settings, new ResolvConfReader(settings.ResolvConfPath).Servers, time, random, log)
+        : this(settings, new ResolvConfReader(settings.ResolvConfPath).GetServers, time, random, log)
     {
     }
 
@@ -105,7 +105,7 @@ internal sealed partial class DnsServer : BackgroundService
         {
             foreach (var listener in _listeners.Values)
                 await listener.StopAsync();
-            await _forwards.WhenAllEndedAsync();
+            await _forwards.WaitForAllAsync();
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed class NameTable
         var names = networks.ToDictionary(n => n.Id, n => new NetworkNameIndex(n));
         foreach (var network in networks)
         {
-            var view = ClientVisibleNames.Of([names[network.Id]], [], network.Stack, network.IsInternal ? ExternalLookupPolicy.Unknown : ExternalLookupPolicy.Allowed);
+            var view = ClientVisibleNames.CreateForContainer([names[network.Id]], [], network.Stack, network.IsInternal ? ExternalLookupPolicy.Unknown : ExternalLookupPolicy.Allowed);
             _subnets.Add((network.Subnet, view));
             if (network.Ipv6 is { } ipv6)
                 _subnets.Add((ipv6.Subnet, view));
@@ -30,21 +30,21 @@ internal sealed class NameTable
         foreach (var client in clients)
         {
             var outside = client.Servers.Count == 0 && client.Networks.Count > 0 && client.Networks.All(closed.Contains) ? ExternalLookupPolicy.Denied : ExternalLookupPolicy.Allowed;
-            var view = ClientVisibleNames.Of([.. client.Networks.Where(names.ContainsKey).Select(id => names[id])], client.Servers, client.Stack, outside, OwnNames(client, networks));
+            var view = ClientVisibleNames.CreateForContainer([.. client.Networks.Where(names.ContainsKey).Select(id => names[id])], client.Servers, client.Stack, outside, BuildOwnNames(client, networks));
             foreach (var address in client.Addresses)
                 _clients[address] = view;
         }
 
-        _host = ClientVisibleNames.OfHost([.. networks.Select(n => names[n.Id])]);
+        _host = ClientVisibleNames.CreateForHost([.. networks.Select(n => names[n.Id])]);
     }
 
     public static NameTable Empty { get; } = new([], []);
 
     /// <summary>Whether the client is known by its address, with all its networks, and not only by its subnet.</summary>
-    public bool Lists(IPAddress source) => _clients.ContainsKey(source) || IPAddress.IsLoopback(source);
+    public bool ContainsClient(IPAddress source) => _clients.ContainsKey(source) || IPAddress.IsLoopback(source);
 
     /// <returns>Null for an unknown client: its address is neither in a known subnet nor loopback.</returns>
-    public ClientVisibleNames? ViewOf(IPAddress source)
+    public ClientVisibleNames? FindView(IPAddress source)
     {
         if (_clients.TryGetValue(source, out var client))
             return client;
@@ -65,10 +65,10 @@ internal sealed class NameTable
     /// forwarded.
     /// </summary>
     public bool Owns(IPAddress address) =>
-        _host.NameOf(address) is not null || _subnets.Any(s => s.Subnet.Contains(address));
+        _host.FindName(address) is not null || _subnets.Any(s => s.Subnet.Contains(address));
 
     // A health check often calls its own service by name, as it may with Docker Compose. The first replica could never pass it.
-    private static Dictionary<string, NameTarget[]>? OwnNames(DnsClientContainer client, IReadOnlyList<DnsNetwork> networks)
+    private static Dictionary<string, NameTarget[]>? BuildOwnNames(DnsClientContainer client, IReadOnlyList<DnsNetwork> networks)
     {
         Dictionary<string, NameTarget[]>? names = null;
         var unserved =
@@ -81,7 +81,7 @@ internal sealed class NameTable
             select new NameTarget(service, null, address);
         foreach (var self in unserved)
         {
-            foreach (var name in NetworkNameIndex.FullNamesOf(self.Service).Concat(self.Service.Aliases).Append(self.Service.Name))
+            foreach (var name in NetworkNameIndex.GetFullNames(self.Service).Concat(self.Service.Aliases).Append(self.Service.Name))
                 (names ??= new(StringComparer.OrdinalIgnoreCase)).TryAdd(name, [self]);
         }
 

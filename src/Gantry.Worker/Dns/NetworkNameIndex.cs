@@ -27,7 +27,7 @@ internal sealed class NetworkNameIndex
             // Also without replicas: programs such as nginx resolve a name once at their start, and exit if that fails.
             var targets = service.VirtualAddress is { } one ? [new NameTarget(service, null, one) { IsUnserved = replicas.Count == 0 }] : replicas;
             Add(_full, $"{service.Stack}.{Domain}", []);
-            foreach (var name in FullNamesOf(service))
+            foreach (var name in GetFullNames(service))
                 AddForms(_full, name, targets, replicas);
             if (!_shortByStack.TryGetValue(service.Stack, out var own))
                 _shortByStack[service.Stack] = own = isShared ? new(StringComparer.OrdinalIgnoreCase) : _short;
@@ -38,7 +38,7 @@ internal sealed class NetworkNameIndex
                     AddForms(own, name, targets, replicas);
             }
 
-            foreach (var target in replicas.Concat(targets).Where(t => DnsNameEncoder.Fits(t.HostName)))
+            foreach (var target in replicas.Concat(targets).Where(t => DnsNameEncoder.CanEncode(t.HostName)))
                 _owners.TryAdd(target.Address, target.HostName);
         }
 
@@ -49,7 +49,7 @@ internal sealed class NetworkNameIndex
     /// <summary>The same names with their IPv6 addresses; null if the network has none.</summary>
     public NetworkNameIndex? Ipv6 { get; }
 
-    public static string[] FullNamesOf(DnsServiceEntry service) => [service.FullName, $"{service.Name}.{service.Stack}", $"{service.Name}.{service.Stack}.{Domain}"];
+    public static string[] GetFullNames(DnsServiceEntry service) => [service.FullName, $"{service.Name}.{service.Stack}", $"{service.Name}.{service.Stack}.{Domain}"];
 
     public IReadOnlyList<NameTarget>? Find(string name, bool onlyFullNames)
     {
@@ -61,7 +61,7 @@ internal sealed class NetworkNameIndex
     /// <summary>Finds a short name among the services of one stack.</summary>
     public IReadOnlyList<NameTarget>? FindIn(string stack, string name) => _shortByStack.GetValueOrDefault(stack)?.GetValueOrDefault(name);
 
-    public string? NameOf(IPAddress address) => _owners.GetValueOrDefault(address) ?? Ipv6?.NameOf(address);
+    public string? FindName(IPAddress address) => _owners.GetValueOrDefault(address) ?? Ipv6?.FindName(address);
 
     // After all other names: `hostname: db` on the service db must not resolve to replicas that are not ready.
     private void AddHostnames(DnsServiceEntry service)

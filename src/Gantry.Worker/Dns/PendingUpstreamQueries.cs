@@ -33,7 +33,7 @@ internal sealed class PendingUpstreamQueries
         }
     }
 
-    public Task WhenAllEndedAsync()
+    public Task WaitForAllAsync()
     {
         lock (_lock)
             return Task.WhenAll(_running.Values);

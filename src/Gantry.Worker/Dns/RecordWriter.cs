@@ -43,8 +43,8 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
     {
         for (; Answers < addresses.Count; Answers++)
         {
-            var address = addresses[InTurn(Answers, addresses.Count, first)].Address;
-            if (End + HeadBytes + BytesOf(address) > _room.Length)
+            var address = addresses[RotateIndex(Answers, addresses.Count, first)].Address;
+            if (End + HeadBytes + GetAddressLength(address) > _room.Length)
             {
                 IsTruncated = true;
                 return;
@@ -60,8 +60,8 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
         var answers = End;
         for (; Answers < services.Count; Answers++)
         {
-            var (port, host, _) = services[InTurn(Answers, services.Count, first)];
-            if (End + ServiceBytes(host) > _room.Length)
+            var (port, host, _) = services[RotateIndex(Answers, services.Count, first)];
+            if (End + GetSrvRecordLength(host) > _room.Length)
             {
                 IsTruncated = true;
                 return;
@@ -69,7 +69,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
 
             // All records have the same priority and weight: a client that follows RFC 2782 takes any of them, others
             // the first.
-            WriteHead(RecordType.Srv, ServiceBytes(host) - HeadBytes, PointerToQuestion);
+            WriteHead(RecordType.Srv, GetSrvRecordLength(host) - HeadBytes, PointerToQuestion);
             BinaryPrimitives.WriteUInt16BigEndian(_room[End..], 0);
             BinaryPrimitives.WriteUInt16BigEndian(_room[(End + 2)..], 1);
             BinaryPrimitives.WriteUInt16BigEndian(_room[(End + 4)..], (ushort)port);
@@ -82,7 +82,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
 
     public void WritePointer(string name)
     {
-        WriteHead(RecordType.Ptr, DnsNameEncoder.BytesOf(name), PointerToQuestion);
+        WriteHead(RecordType.Ptr, DnsNameEncoder.GetByteCount(name), PointerToQuestion);
         WriteName(name);
         Answers++;
     }
@@ -99,7 +99,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
     {
         // A short name is a zone of its own, so that no other name is affected.
         WriteStartOfAuthority($".{query.Name}".EndsWith($".{NetworkNameIndex.Domain}", StringComparison.Ordinal)
-            ? (ushort)(PointerBits | (query.QuestionEnd - TypeAndClassBytes - DnsNameEncoder.BytesOf(NetworkNameIndex.Domain)))
+            ? (ushort)(PointerBits | (query.QuestionEnd - TypeAndClassBytes - DnsNameEncoder.GetByteCount(NetworkNameIndex.Domain)))
             : PointerToQuestion);
         Authorities++;
     }
@@ -120,10 +120,10 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
         var written = new HashSet<string>();
         for (var i = 0; i < services.Count; i++)
         {
-            var (_, host, address) = services[InTurn(i, services.Count, first)];
+            var (_, host, address) = services[RotateIndex(i, services.Count, first)];
             var name = answers + HeadBytes + PriorityWeightPortBytes;
-            answers += ServiceBytes(host);
-            if (name > FarthestPointer || End + HeadBytes + BytesOf(address) > _room.Length)
+            answers += GetSrvRecordLength(host);
+            if (name > FarthestPointer || End + HeadBytes + GetAddressLength(address) > _room.Length)
                 break;
             if (written.Add(host))
                 WriteAddress(address, (ushort)(PointerBits | name));
@@ -134,7 +134,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
 
     private void WriteAddress(IPAddress address, ushort owner)
     {
-        WriteHead(address.IsIpv6() ? RecordType.Aaaa : RecordType.A, BytesOf(address), owner);
+        WriteHead(address.IsIpv6() ? RecordType.Aaaa : RecordType.A, GetAddressLength(address), owner);
         address.TryWriteBytes(_room[End..], out var written);
         End += written;
     }
@@ -142,7 +142,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
     private void WriteName(string name)
     {
         DnsNameEncoder.Write(_room[End..], name);
-        End += DnsNameEncoder.BytesOf(name);
+        End += DnsNameEncoder.GetByteCount(name);
     }
 
     private void WriteHead(ushort type, int dataBytes, ushort owner)
@@ -156,11 +156,11 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
         End += HeadBytes;
     }
 
-    private static int BytesOf(IPAddress address) => address.IsIpv6() ? 16 : 4;
+    private static int GetAddressLength(IPAddress address) => address.IsIpv6() ? 16 : 4;
 
-    private static int ServiceBytes(string host) => HeadBytes + PriorityWeightPortBytes + DnsNameEncoder.BytesOf(host);
+    private static int GetSrvRecordLength(string host) => HeadBytes + PriorityWeightPortBytes + DnsNameEncoder.GetByteCount(host);
 
-    private static int InTurn(int index, int count, uint first) => (int)((first + (uint)index) % (uint)count);
+    private static int RotateIndex(int index, int count, uint first) => (int)((first + (uint)index) % (uint)count);
 }
 
 /// <summary>An SRV record (RFC 2782): a port, and the name of the host that listens on it.</summary>

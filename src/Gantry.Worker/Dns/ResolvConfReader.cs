@@ -15,7 +15,7 @@ internal sealed class ResolvConfReader(string path)
     private IReadOnlyList<IPEndPoint> _servers = [];
 
     /// <returns>Empty if the file lists none or has never existed.</returns>
-    public IReadOnlyList<IPEndPoint> Servers()
+    public IReadOnlyList<IPEndPoint> GetServers()
     {
         // One stat per forwarded query is cheap. A file watch could silently break when the file is replaced by a
         // rename or a link, as DHCP clients and systemd-resolved do.

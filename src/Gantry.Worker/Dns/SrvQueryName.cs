@@ -22,21 +22,21 @@ internal readonly record struct SrvQueryName(string? Port, string Protocol, stri
     };
 
     /// <returns>One record for each target and port that was asked for.</returns>
-    public List<SrvRecord> In(IReadOnlyList<NameTarget> targets)
+    public List<SrvRecord> GetMatchingRecords(IReadOnlyList<NameTarget> targets)
     {
         var (wanted, protocol) = (Port, Protocol);
-        return RecordsOf(targets, port => port.Protocol == protocol
+        return BuildRecords(targets, port => port.Protocol == protocol
             && (string.Equals(port.Name, wanted, StringComparison.OrdinalIgnoreCase) || port.Port.ToString(CultureInfo.InvariantCulture) == wanted));
     }
 
     /// <summary>A question with the plain name of a service asks for all its ports, as with Consul.</summary>
-    public static List<SrvRecord> AllOf(IReadOnlyList<NameTarget> targets) => RecordsOf(targets, static _ => true);
+    public static List<SrvRecord> GetAllRecords(IReadOnlyList<NameTarget> targets) => BuildRecords(targets, static _ => true);
 
-    private static List<SrvRecord> RecordsOf(IReadOnlyList<NameTarget> targets, Func<ContainerPort, bool> isWanted) =>
+    private static List<SrvRecord> BuildRecords(IReadOnlyList<NameTarget> targets, Func<ContainerPort, bool> isWanted) =>
     [
         .. (from target in targets
             let host = target.HostName
-            where DnsNameEncoder.Fits(host)
+            where DnsNameEncoder.CanEncode(host)
             from port in target.Service.Ports
             where isWanted(port)
             select new SrvRecord(port.Port, host, target.Address)).Distinct(),

@@ -20,7 +20,7 @@ internal sealed class StartingDnsClients(TimeProvider time)
 
     public bool IsAnyExpected => Volatile.Read(ref _starting) > 0 || (Volatile.Read(ref _lastEnded) is not 0 and var ended && time.GetElapsedTime(ended) < ListedWithin);
 
-    public async Task DuringAsync(Func<Task> start)
+    public async Task TrackAsync(Func<Task> start)
     {
         Interlocked.Increment(ref _starting);
         try

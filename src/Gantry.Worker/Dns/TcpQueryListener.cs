@@ -35,7 +35,7 @@ internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, 
 
         var client = ((IPEndPoint)connection.RemoteEndPoint!).Address;
         var ofClient = _open.Count(open => open.Value.Equals(client));
-        if (!resolver.Knows(client))
+        if (!resolver.IsKnownClient(client))
         {
             counters.CountRefused();
             connection.Dispose();
@@ -47,11 +47,11 @@ internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, 
         }
         else
         {
-            _open.TryAdd(AnswerAsync(connection, client, ct), client);
+            _open.TryAdd(HandleConnectionAsync(connection, client, ct), client);
         }
     }
 
-    private async Task AnswerAsync(Socket connection, IPAddress client, CancellationToken ct)
+    private async Task HandleConnectionAsync(Socket connection, IPAddress client, CancellationToken ct)
     {
         await using var stream = new NetworkStream(connection, ownsSocket: true);
         var reply = new byte[ushort.MaxValue];
@@ -59,7 +59,7 @@ internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, 
         {
             var isOpen = true;
             while (isOpen)
-                isOpen = await AnswerOneAsync(stream, client, reply, ct);
+                isOpen = await HandleQueryAsync(stream, client, reply, ct);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -67,7 +67,7 @@ internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, 
         }
     }
 
-    private async Task<bool> AnswerOneAsync(NetworkStream stream, IPAddress client, byte[] reply, CancellationToken ct)
+    private async Task<bool> HandleQueryAsync(NetworkStream stream, IPAddress client, byte[] reply, CancellationToken ct)
     {
         using var idle = new CancellationTokenSource(IdleTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, idle.Token);

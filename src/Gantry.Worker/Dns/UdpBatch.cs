@@ -28,12 +28,12 @@ internal sealed unsafe partial class UdpBatch : IDisposable
     private readonly int[] _queryBytes = new int[Size];
     private readonly int[] _replyBytes = new int[Size];
 
-    public ReadOnlySpan<byte> QueryAt(int index) => new(_slots + (index * SlotBytes) + AddressBytes, _queryBytes[index]);
+    public ReadOnlySpan<byte> GetQuery(int index) => new(_slots + (index * SlotBytes) + AddressBytes, _queryBytes[index]);
 
-    public Span<byte> ReplyAt(int index) => new(ReplyOf(index), PacketBytes);
+    public Span<byte> GetReplyBuffer(int index) => new(GetReplyPointer(index), PacketBytes);
 
     /// <summary>Where the query came from.</summary>
-    public IPEndPoint ClientAt(int index)
+    public IPEndPoint GetClient(int index)
     {
         // A sockaddr_in: two bytes of family, the port, the address.
         var address = new ReadOnlySpan<byte>(_slots + (index * SlotBytes), AddressBytes);
@@ -50,7 +50,7 @@ internal sealed unsafe partial class UdpBatch : IDisposable
     public int Receive(Socket socket)
     {
         for (var i = 0; i < Size; i++)
-            Point(i, i, _slots + (i * SlotBytes) + AddressBytes, PacketBytes);
+            SetMessageBuffer(i, i, _slots + (i * SlotBytes) + AddressBytes, PacketBytes);
 
         var count = ReceiveMessages(socket.SafeHandle, _messages, Size, WaitForOne, null);
         if (count < 0)
@@ -71,7 +71,7 @@ internal sealed unsafe partial class UdpBatch : IDisposable
         for (var i = 0; i < queries; i++)
         {
             if (_replyBytes[i] > 0)
-                Point(count++, i, ReplyOf(i), _replyBytes[i]);
+                SetMessageBuffer(count++, i, GetReplyPointer(i), _replyBytes[i]);
         }
 
         // Sending stops at a client that cannot be reached (container or bridge removed). This must not affect the
@@ -87,9 +87,9 @@ internal sealed unsafe partial class UdpBatch : IDisposable
         NativeMemory.Free(_vectors);
     }
 
-    private byte* ReplyOf(int index) => _slots + (index * SlotBytes) + AddressBytes + PacketBytes;
+    private byte* GetReplyPointer(int index) => _slots + (index * SlotBytes) + AddressBytes + PacketBytes;
 
-    private void Point(int message, int slot, byte* packet, int bytes)
+    private void SetMessageBuffer(int message, int slot, byte* packet, int bytes)
     {
         _vectors[message] = new IoVector((nint)packet, bytes);
         _messages[message] = new NativeMessageHeader { Address = (nint)(_slots + (slot * SlotBytes)), AddressLength = AddressBytes, Vectors = (nint)(_vectors + message), VectorCount = 1 };

@@ -21,7 +21,7 @@ internal sealed class UdpQueryListener(Socket socket, DnsQueryHandler resolver, 
             var count = batch.Receive(socket);
             ct.ThrowIfCancellationRequested();
             for (var i = 0; i < count; i++)
-                Answer(batch, i, ct);
+                HandleQuery(batch, i, ct);
             batch.Send(socket, count);
         }
     }
@@ -38,11 +38,11 @@ internal sealed class UdpQueryListener(Socket socket, DnsQueryHandler resolver, 
         }
     }
 
-    private void Answer(UdpBatch batch, int index, CancellationToken ct)
+    private void HandleQuery(UdpBatch batch, int index, CancellationToken ct)
     {
-        var query = batch.QueryAt(index);
-        var client = batch.ClientAt(index);
-        if (resolver.MustForward(query, client.Address, overTcp: false, batch.ReplyAt(index), out var question, out var length))
+        var query = batch.GetQuery(index);
+        var client = batch.GetClient(index);
+        if (resolver.MustForward(query, client.Address, overTcp: false, batch.GetReplyBuffer(index), out var question, out var length))
             Forward(query.ToArray(), question, client, ct);
         else
             batch.SetReply(index, length);

@@ -21,7 +21,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
     private int _preferred;
 
     /// <summary>The servers that are asked, in any order unless they are the container's own.</summary>
-    public IReadOnlyList<IPEndPoint> ServersFor(IReadOnlyList<IPEndPoint> own) => own.Count > 0 ? own : servers();
+    public IReadOnlyList<IPEndPoint> SelectServers(IReadOnlyList<IPEndPoint> own) => own.Count > 0 ? own : servers();
 
     /// <param name="packet">The packet from which <paramref name="query"/> was parsed.</param>
     /// <param name="own">Servers to use instead of the host's resolvers; empty for none.</param>
@@ -30,12 +30,12 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
     {
         // The container's own servers are asked in the order that the user chose; of the host's, any may answer.
         var hasOwn = own.Count > 0;
-        var all = ServersFor(own);
+        var all = SelectServers(own);
         byte[]? failure = null;
         for (var i = 0; i < Tries && all.Count > 0; i++)
         {
             var index = ((hasOwn ? 0 : Volatile.Read(ref _preferred)) + i) % all.Count;
-            var reply = await TryAskAsync(all[index], packet, query, ct);
+            var reply = await TryQueryAsync(all[index], packet, query, ct);
             if (reply is null)
                 continue;
             if (IsFinal(reply))
@@ -53,7 +53,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
         return failure;
     }
 
-    private async Task<byte[]?> TryAskAsync(
+    private async Task<byte[]?> TryQueryAsync(
         IPEndPoint server, ReadOnlyMemory<byte> packet, DnsQuery query, CancellationToken ct)
     {
         using var timeout = new CancellationTokenSource(TryTimeout, time);
@@ -90,7 +90,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
         while (true)
         {
             var length = await socket.ReceiveAsync(buffer, SocketFlags.None, ct);
-            if (Answers(buffer.AsSpan(0, length), question.Span, query))
+            if (IsReplyTo(buffer.AsSpan(0, length), question.Span, query))
                 return buffer[..length];
         }
     }
@@ -103,11 +103,11 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
         await using var stream = new NetworkStream(socket);
         await TcpMessageFraming.WriteAsync(stream, question, ct);
         var reply = await TcpMessageFraming.ReadAsync(stream, ct);
-        return reply is not null && Answers(reply, question.Span, query) ? reply : null;
+        return reply is not null && IsReplyTo(reply, question.Span, query) ? reply : null;
     }
 
     // Same id, a reply, same question. Letter case may differ, because some servers return it in lower case.
-    private static bool Answers(ReadOnlySpan<byte> reply, ReadOnlySpan<byte> question, in DnsQuery query)
+    private static bool IsReplyTo(ReadOnlySpan<byte> reply, ReadOnlySpan<byte> question, in DnsQuery query)
     {
         if (reply.Length < query.QuestionEnd || !reply[..2].SequenceEqual(question[..2]))
             return false;

@@ -31,19 +31,19 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     /// <returns>A reply with an arbitrary id, whose records have the time that they have left; null if none is known.</returns>
     public byte[]? Find(in DnsQuery query, IReadOnlyList<IPEndPoint> own)
     {
-        var question = QuestionOf(query, own);
+        var question = CreateKey(query, own);
         lock (_lock)
             return Find(question);
     }
 
     /// <summary>Remembers a reply, if it may be used again.</summary>
-    public void Keep(in DnsQuery query, IReadOnlyList<IPEndPoint> own, byte[] reply)
+    public void Store(in DnsQuery query, IReadOnlyList<IPEndPoint> own, byte[] reply)
     {
-        if (CachedReply.Of(reply, query, time.GetTimestamp()) is not { } cached)
+        if (CachedReply.FromPacket(reply, query, time.GetTimestamp()) is not { } cached)
             return;
-        var question = QuestionOf(query, own);
+        var question = CreateKey(query, own);
         lock (_lock)
-            Keep(question, cached);
+            Store(question, cached);
     }
 
     /// <summary>Returns a known reply, or asks for one.</summary>
@@ -51,7 +51,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     /// <returns>Null if no server gave a reply.</returns>
     public async Task<byte[]?> QueryAsync(ReadOnlyMemory<byte> packet, DnsQuery query, IReadOnlyList<IPEndPoint> own, CancellationToken ct)
     {
-        var question = QuestionOf(query, own);
+        var question = CreateKey(query, own);
         while (true)
         {
             var outcome = new TaskCompletionSource<UpstreamQueryResult>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -65,7 +65,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
             }
 
             if (other is null)
-                return await AskAsync(question, packet, query, own, outcome, ct);
+                return await QueryUpstreamAsync(question, packet, query, own, outcome, ct);
 
             // The client that asked may leave before there is a reply: then another one asks.
             if (await other.Task.WaitAsync(ct) is { IsAbandoned: false } shared)
@@ -73,7 +73,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
         }
     }
 
-    private async Task<byte[]?> AskAsync(
+    private async Task<byte[]?> QueryUpstreamAsync(
         UpstreamReplyCacheKey question, ReadOnlyMemory<byte> packet, DnsQuery query, IReadOnlyList<IPEndPoint> own, TaskCompletionSource<UpstreamQueryResult> outcome, CancellationToken ct)
     {
         var result = new UpstreamQueryResult(null, IsAbandoned: true);
@@ -86,7 +86,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
         finally
         {
             if (result.Reply is { } reply)
-                Keep(query, own, reply);
+                Store(query, own, reply);
             lock (_lock)
                 _asked.Remove(question);
             outcome.SetResult(result);
@@ -96,14 +96,14 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     private byte[]? Find(UpstreamReplyCacheKey question)
     {
         if (_young.TryGetValue(question, out var reply))
-            return reply.After(time.GetElapsedTime(reply.At));
-        if (!_old.Remove(question, out reply) || reply.After(time.GetElapsedTime(reply.At)) is not { } used)
+            return reply.CopyWithAge(time.GetElapsedTime(reply.At));
+        if (!_old.Remove(question, out reply) || reply.CopyWithAge(time.GetElapsedTime(reply.At)) is not { } used)
             return null;
-        Keep(question, reply);
+        Store(question, reply);
         return used;
     }
 
-    private void Keep(UpstreamReplyCacheKey question, CachedReply reply)
+    private void Store(UpstreamReplyCacheKey question, CachedReply reply)
     {
         if (_youngBytes + reply.Bytes > MostBytes / 2)
             (_old, _young, _youngBytes) = (_young, [], 0);
@@ -111,8 +111,8 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
         _young[question] = reply;
     }
 
-    private UpstreamReplyCacheKey QuestionOf(in DnsQuery query, IReadOnlyList<IPEndPoint> own) =>
-        new(query.Name, query.Type, DnsReplyWriter.UpstreamFlags(query), query.HasEdns, query.DnssecOk, string.Join(' ', upstreams.ServersFor(own)));
+    private UpstreamReplyCacheKey CreateKey(in DnsQuery query, IReadOnlyList<IPEndPoint> own) =>
+        new(query.Name, query.Type, DnsReplyWriter.GetUpstreamFlags(query), query.HasEdns, query.DnssecOk, string.Join(' ', upstreams.SelectServers(own)));
 
     /// <param name="IsAbandoned">The client that asked left before there was a reply.</param>
     private sealed record UpstreamQueryResult(byte[]? Reply, bool IsAbandoned);

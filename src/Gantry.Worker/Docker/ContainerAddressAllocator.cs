@@ -35,54 +35,54 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
             .ToList();
         return attachment with
         {
-            Ipv4Address = attachment.Ipv4Address ?? NextIpv4(network, taken),
-            Ipv6Address = attachment.Ipv6Address ?? await NextIpv6Async(network, taken, ct),
+            Ipv4Address = attachment.Ipv4Address ?? AllocateIpv4(network, taken),
+            Ipv6Address = attachment.Ipv6Address ?? await AllocateIpv6Async(network, taken, ct),
         };
     }
 
-    private string? NextIpv4(AssignedNetwork network, List<IPAddress> taken)
+    private string? AllocateIpv4(AssignedNetwork network, List<IPAddress> taken)
     {
         var rules = network.Spec.Addresses;
         return network switch
         {
             { Subnet: null } or { Blocks: [], FixedAddresses: [] } => null,
-            { Blocks: [] } => Next(network.Subnet, [rules?.IpRange ?? network.Subnet], rules, taken),
-            _ => Next(network.Subnet, network.Blocks, rules, taken) ?? throw SubnetUnavailableException.Full(network.Spec.Name, network.Problem),
+            { Blocks: [] } => FindFreeAddress(network.Subnet, [rules?.IpRange ?? network.Subnet], rules, taken),
+            _ => FindFreeAddress(network.Subnet, network.Blocks, rules, taken) ?? throw SubnetUnavailableException.CreateExhausted(network.Spec.Name, network.Problem),
         };
     }
 
-    private async Task<string?> NextIpv6Async(AssignedNetwork network, List<IPAddress> taken, CancellationToken ct)
+    private async Task<string?> AllocateIpv6Async(AssignedNetwork network, List<IPAddress> taken, CancellationToken ct)
     {
         if (network.Ipv6Subnet is not { } subnet)
-            return network is { Spec.Ipv6Subnet: { } own, FixedAddresses.Count: > 0 } ? Next(own, [network.Spec.Ipv6Addresses?.IpRange ?? own], network.Spec.Ipv6Addresses, taken) : null;
+            return network is { Spec.Ipv6Subnet: { } own, FixedAddresses.Count: > 0 } ? FindFreeAddress(own, [network.Spec.Ipv6Addresses?.IpRange ?? own], network.Spec.Ipv6Addresses, taken) : null;
 
         // A network keeps the subnet that it was created with, whatever its file says later.
         var made = await engine.Networks.InspectAsync(network.Spec.Name, ct);
         if (made.Addressing?.Config?.Any(pool => IPNetwork.TryParse(pool.Subnet, out var range) && range == IPNetwork.Parse(subnet)) != true)
             return null;
-        return Next(subnet, network.Ipv6Blocks, network.Spec.Ipv6Addresses, taken) ?? throw SubnetUnavailableException.Ipv6Full(network.Spec.Name, subnet);
+        return FindFreeAddress(subnet, network.Ipv6Blocks, network.Spec.Ipv6Addresses, taken) ?? throw SubnetUnavailableException.CreateIpv6Exhausted(network.Spec.Name, subnet);
     }
 
     /// <param name="parts">Of the subnet, CIDR.</param>
     /// <returns>Null when they have no free address.</returns>
-    private string? Next(string subnet, IReadOnlyList<string> parts, IpamSpec? rules, List<IPAddress> taken)
+    private string? FindFreeAddress(string subnet, IReadOnlyList<string> parts, IpamSpec? rules, List<IPAddress> taken)
     {
-        HashSet<IPAddress> unusable = [.. taken, .. NetworkSubnetCalculator.ReservedIn(IPNetwork.Parse(subnet), rules)];
-        return parts.Select(part => Next(IPNetwork.Parse(part), unusable)).FirstOrDefault(address => address is not null)?.ToString();
+        HashSet<IPAddress> unusable = [.. taken, .. NetworkSubnetCalculator.GetReservedAddresses(IPNetwork.Parse(subnet), rules)];
+        return parts.Select(part => FindFreeAddress(IPNetwork.Parse(part), unusable)).FirstOrDefault(address => address is not null)?.ToString();
     }
 
-    private IPAddress? Next(IPNetwork range, HashSet<IPAddress> unusable)
+    private IPAddress? FindFreeAddress(IPNetwork range, HashSet<IPAddress> unusable)
     {
         lock (_next)
         {
             var start = _next.GetValueOrDefault(range);
-            for (UInt128 step = 0; step < range.Size() && step <= (UInt128)unusable.Count; step++)
+            for (UInt128 step = 0; step < range.GetSize() && step <= (UInt128)unusable.Count; step++)
             {
-                var index = (start + step) % range.Size();
-                if (unusable.Contains(range.AddressAt(index)))
+                var index = (start + step) % range.GetSize();
+                if (unusable.Contains(range.GetAddressAt(index)))
                     continue;
                 _next[range] = index + 1;
-                return range.AddressAt(index);
+                return range.GetAddressAt(index);
             }
         }
 

@@ -10,7 +10,7 @@ internal sealed class DockerExecApi(EngineHttpClient http) : IEngineExecApi
     {
         var created = await http.SendAsync(
             new EngineCallDescription("create an exec in container", container), HttpMethod.Post,
-            EngineApiPath.Of("containers", container, "exec"), EngineRequestBody.From(body, DockerJsonContext.Default.CreateExecRequest),
+            EngineApiPath.FromSegments("containers", container, "exec"), EngineRequestBody.From(body, DockerJsonContext.Default.CreateExecRequest),
             DockerJsonContext.Default.CreateObjectResponse, ct);
         return created.Id;
     }
@@ -18,30 +18,30 @@ internal sealed class DockerExecApi(EngineHttpClient http) : IEngineExecApi
     public async Task<ExecProcessConnection> StartAsync(string exec, bool tty, CancellationToken ct)
     {
         var hijack = await http.HijackAsync(
-            new EngineCallDescription("start exec", exec), EngineApiPath.Of("exec", exec, "start"),
+            new EngineCallDescription("start exec", exec), EngineApiPath.FromSegments("exec", exec, "start"),
             EngineRequestBody.From(new StartExecRequest(Detach: false, tty), DockerJsonContext.Default.StartExecRequest), ct);
-        return new ExecProcessConnection(hijack.Stream, tty, hijack.CloseSending, hijack.Stream.Broken);
+        return new ExecProcessConnection(hijack.Stream, tty, hijack.CloseSending, hijack.Stream.CreateBrokenStreamError);
     }
 
     public async Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct)
     {
-        var path = EngineApiPath.Of("containers", container, "attach").With("stream", true).With("stdout", true).With("stderr", true);
+        var path = EngineApiPath.FromSegments("containers", container, "attach").With("stream", true).With("stdout", true).With("stderr", true);
         var hijack = await http.HijackAsync(new EngineCallDescription("attach to container", container), path, body: null, ct);
-        return new ExecProcessConnection(hijack.Stream, tty, hijack.CloseSending, hijack.Stream.Broken);
+        return new ExecProcessConnection(hijack.Stream, tty, hijack.CloseSending, hijack.Stream.CreateBrokenStreamError);
     }
 
     public Task StartDetachedAsync(string exec, bool tty, CancellationToken ct) => http.SendAsync(
-        new EngineCallDescription("start exec", exec), HttpMethod.Post, EngineApiPath.Of("exec", exec, "start"),
+        new EngineCallDescription("start exec", exec), HttpMethod.Post, EngineApiPath.FromSegments("exec", exec, "start"),
         EngineRequestBody.From(new StartExecRequest(Detach: true, tty), DockerJsonContext.Default.StartExecRequest), ct);
 
     public Task ResizeAsync(string exec, int columns, int rows, CancellationToken ct) => http.SendAsync(
         new EngineCallDescription("resize the terminal of exec", exec), HttpMethod.Post,
-        EngineApiPath.Of("exec", exec, "resize")
+        EngineApiPath.FromSegments("exec", exec, "resize")
             .With("w", columns.ToString(CultureInfo.InvariantCulture))
             .With("h", rows.ToString(CultureInfo.InvariantCulture)),
         body: null, ct);
 
     public Task<ExecDetails> InspectAsync(string exec, CancellationToken ct) => http.SendAsync(
-        new EngineCallDescription("inspect exec", exec), HttpMethod.Get, EngineApiPath.Of("exec", exec, "json"), body: null,
+        new EngineCallDescription("inspect exec", exec), HttpMethod.Get, EngineApiPath.FromSegments("exec", exec, "json"), body: null,
         DockerJsonContext.Default.ExecDetails, ct);
 }

@@ -3,7 +3,7 @@ namespace Gantry.Worker.Docker;
 /// <summary>Path and query of a call. Every part is escaped, so a name cannot change the path.</summary>
 internal readonly record struct EngineApiPath(string Text)
 {
-    public static EngineApiPath Of(params ReadOnlySpan<string> segments)
+    public static EngineApiPath FromSegments(params ReadOnlySpan<string> segments)
     {
         var text = "";
         foreach (var segment in segments)

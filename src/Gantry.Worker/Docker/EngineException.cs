@@ -32,19 +32,19 @@ internal sealed class EngineException : Exception
 
     public bool IsConflict => Status == HttpStatusCode.Conflict;
 
-    public static EngineException Refused(HttpStatusCode? status, EngineCallDescription call, string reason) =>
+    public static EngineException CreateRefused(HttpStatusCode? status, EngineCallDescription call, string reason) =>
         new(EngineFailureReason.Refused, status, call, reason,
             $"Docker could not {Describe(call)}: {reason.TrimEnd('.', ' ', '\n')}"
             + (status is { } code ? $" ({(int)code})." : "."),
             cause: null);
 
-    public static EngineException Unreachable(EngineCallDescription call, EngineAddress engine, string reason, Exception? cause) =>
+    public static EngineException CreateUnreachable(EngineCallDescription call, EngineAddress engine, string reason, Exception? cause) =>
         new(EngineFailureReason.Unreachable, status: null, call, reason,
             $"Cannot connect to Docker at {engine} to {Describe(call)}: {reason.TrimEnd('.', ' ')}. "
             + "Check that Docker is running (systemctl status docker) and that this user has permission to open the socket.",
             cause);
 
-    public static EngineException DeadlinePassed(EngineCallDescription call, EngineAddress engine, TimeSpan deadline) =>
+    public static EngineException CreateTimeout(EngineCallDescription call, EngineAddress engine, TimeSpan deadline) =>
         new(EngineFailureReason.DeadlinePassed, status: null, call, "timed out",
             $"Docker at {engine} did not respond within {deadline.TotalSeconds:0.###} s to a request to {Describe(call)}. "
             + "It may be hanging or overloaded: check its log (journalctl -u docker).",
@@ -52,11 +52,11 @@ internal sealed class EngineException : Exception
 
     /// <param name="registry">Its host.</param>
     /// <param name="stalled">The deadline that the pull exceeded.</param>
-    public static EngineException PullStalled(string image, string registry, EngineException stalled) =>
+    public static EngineException CreatePullStalled(string image, string registry, EngineException stalled) =>
         new(EngineFailureReason.PullStalled, status: null, stalled.Call, "stalled",
             $"The pull of image '{image}' stalled and was cancelled. Check that {registry} is reachable from this node.", stalled);
 
-    public static EngineException Unsupported(EngineCallDescription call, string reason) =>
+    public static EngineException CreateUnsupported(EngineCallDescription call, string reason) =>
         new(EngineFailureReason.Unsupported, status: null, call, reason, $"Docker cannot {Describe(call)}: {reason}.", cause: null);
 
     private static string Describe(EngineCallDescription call) =>

@@ -15,10 +15,10 @@ internal static class EngineExceptionMapper
     public static EngineException? Translate(Exception exception, EngineCallDescription call, EngineAddress engine) => exception switch
     {
         HttpRequestException { InnerException: SocketException socket } =>
-            EngineException.Unreachable(call, engine, Explain(socket), exception),
+            EngineException.CreateUnreachable(call, engine, Explain(socket), exception),
         HttpRequestException or IOException or SocketException =>
-            EngineException.Unreachable(call, engine, $"the connection was lost ({exception.Message})", exception),
-        JsonException => EngineException.Refused(status: null, call, $"invalid response ({exception.Message})"),
+            EngineException.CreateUnreachable(call, engine, $"the connection was lost ({exception.Message})", exception),
+        JsonException => EngineException.CreateRefused(status: null, call, $"invalid response ({exception.Message})"),
         _ => null,
     };
 
@@ -28,10 +28,10 @@ internal static class EngineExceptionMapper
         var body = new byte[LongestReason];
         await using var stream = await response.Content.ReadAsStreamAsync(ct);
         var count = await stream.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, ct);
-        return EngineException.Refused(response.StatusCode, call, Reason(body.AsSpan(0, count), response.StatusCode));
+        return EngineException.CreateRefused(response.StatusCode, call, ReadReason(body.AsSpan(0, count), response.StatusCode));
     }
 
-    private static string Reason(ReadOnlySpan<byte> body, HttpStatusCode status)
+    private static string ReadReason(ReadOnlySpan<byte> body, HttpStatusCode status)
     {
         try
         {

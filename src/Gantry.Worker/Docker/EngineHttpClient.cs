@@ -16,11 +16,11 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     // Calls take milliseconds and the engine has its own locks, so more concurrent calls would only queue inside it.
     private const int CallsAtOnce = 32;
 
-    private readonly HttpMessageInvoker _calls = new(Handler(engine, CallsAtOnce));
+    private readonly HttpMessageInvoker _calls = new(CreateHandler(engine, CallsAtOnce));
 
     // Logs, events, waits and stops hold a connection as long as they last. In a shared pool they could use up all
     // connections and block every call, including the ping. So they have a pool of their own, without a limit.
-    private readonly HttpMessageInvoker _streams = new(Handler(engine, int.MaxValue));
+    private readonly HttpMessageInvoker _streams = new(CreateHandler(engine, int.MaxValue));
 
     // A class instead of the struct itself, because several threads read and write it, and it must not tear.
     private NegotiatedVersion? _negotiated;
@@ -33,20 +33,20 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     public async Task<EngineApiVersion> PingAsync(CancellationToken ct)
     {
         var call = new EngineCallDescription("answer a ping");
-        var negotiated = await WithinAsync(call, deadlines.Ping, async both =>
+        var negotiated = await RunWithTimeoutAsync(call, deadlines.Ping, async both =>
         {
-            using var response = await SendAsync(_calls, call, Request(HttpMethod.Get, "/_ping", body: null), both);
+            using var response = await SendAsync(_calls, call, CreateRequest(HttpMethod.Get, "/_ping", body: null), both);
             var offered = response.Headers.TryGetValues("Api-Version", out var values) ? values.FirstOrDefault() : null;
             if (_negotiated is { } known && known.Offered == offered)
                 return known;
-            var newest = Newest(call, offered);
-            return new NegotiatedVersion(newest <= EngineApiVersion.Newest ? newest : await OurNewestAsync(call, both), offered);
+            var newest = SelectVersion(call, offered);
+            return new NegotiatedVersion(newest <= EngineApiVersion.Newest ? newest : await VerifyNewestVersionAsync(call, both), offered);
         }, ct);
         _negotiated = negotiated;
         return negotiated.Version;
     }
 
-    public ValueTask<EngineApiVersion> VersionAsync(CancellationToken ct) =>
+    public ValueTask<EngineApiVersion> GetApiVersionAsync(CancellationToken ct) =>
         _negotiated is { } known ? ValueTask.FromResult(known.Version) : new ValueTask<EngineApiVersion>(PingAsync(ct));
 
     /// <summary>Sends a call and ignores the response body.</summary>
@@ -54,10 +54,10 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     public async Task SendAsync(
         EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, CancellationToken ct, TimeSpan? deadline = null)
     {
-        var version = await VersionAsync(ct);
-        await WithinAsync(call, deadline ?? deadlines.Call, async both =>
+        var version = await GetApiVersionAsync(ct);
+        await RunWithTimeoutAsync(call, deadline ?? deadlines.Call, async both =>
         {
-            using var response = await SendAsync(_calls, call, Request(method, $"/v{version}{path}", body), both);
+            using var response = await SendAsync(_calls, call, CreateRequest(method, $"/v{version}{path}", body), both);
             return response.StatusCode;
         }, ct);
     }
@@ -65,10 +65,10 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     public async Task<T> SendAsync<T>(
         EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, JsonTypeInfo<T> answer, CancellationToken ct)
     {
-        var version = await VersionAsync(ct);
-        return await WithinAsync(call, deadlines.Call, async both =>
+        var version = await GetApiVersionAsync(ct);
+        return await RunWithTimeoutAsync(call, deadlines.Call, async both =>
         {
-            using var response = await SendAsync(_calls, call, Request(method, $"/v{version}{path}", body), both);
+            using var response = await SendAsync(_calls, call, CreateRequest(method, $"/v{version}{path}", body), both);
             await using var stream = await response.Content.ReadAsStreamAsync(both);
             return await JsonSerializer.DeserializeAsync(stream, answer, both)
                 ?? throw new JsonException("null instead of an object");
@@ -82,10 +82,10 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, TimeSpan patience, TimeSpan? silence,
         CancellationToken ct)
     {
-        var version = await VersionAsync(ct);
-        return await WithinAsync(call, patience, async both =>
+        var version = await GetApiVersionAsync(ct);
+        return await RunWithTimeoutAsync(call, patience, async both =>
         {
-            var response = await SendAsync(_streams, call, Request(method, $"/v{version}{path}", body), both);
+            var response = await SendAsync(_streams, call, CreateRequest(method, $"/v{version}{path}", body), both);
             var stream = await response.Content.ReadAsStreamAsync(both);
             return new EngineResponseStream(stream, call, engine, silence, time, owner: response);
         }, ct);
@@ -111,7 +111,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
             }
             catch (JsonException e)
             {
-                throw EngineException.Unreachable(call, engine, $"the stream was interrupted ({e.Message})", e);
+                throw EngineException.CreateUnreachable(call, engine, $"the stream was interrupted ({e.Message})", e);
             }
         }
     }
@@ -119,19 +119,19 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     /// <summary>Switches the connection to a raw bidirectional stream, as exec does.</summary>
     public async Task<HijackedEngineConnection> HijackAsync(EngineCallDescription call, EngineApiPath path, EngineRequestBody? body, CancellationToken ct)
     {
-        var version = await VersionAsync(ct);
-        return await WithinAsync(call, deadlines.Call, async both =>
+        var version = await GetApiVersionAsync(ct);
+        return await RunWithTimeoutAsync(call, deadlines.Call, async both =>
         {
             Socket? socket = null;
-            var invoker = new HttpMessageInvoker(Handler(engine, connections: 1, opened => socket = opened));
+            var invoker = new HttpMessageInvoker(CreateHandler(engine, connections: 1, opened => socket = opened));
             try
             {
-                var request = Request(HttpMethod.Post, $"/v{version}{path}", body);
+                var request = CreateRequest(HttpMethod.Post, $"/v{version}{path}", body);
                 request.Headers.Connection.Add("Upgrade");
                 request.Headers.Upgrade.Add(new ProductHeaderValue("tcp"));
                 var response = await SendAsync(invoker, call, request, both);
                 if (response.StatusCode != HttpStatusCode.SwitchingProtocols || socket is null)
-                    throw EngineException.Refused(response.StatusCode, call, "it did not upgrade the connection");
+                    throw EngineException.CreateRefused(response.StatusCode, call, "it did not upgrade the connection");
                 var stream = await response.Content.ReadAsStreamAsync(both);
                 return new HijackedEngineConnection(new EngineResponseStream(stream, call, engine, silence: null, time, owner: invoker), socket);
             }
@@ -150,7 +150,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     }
 
     /// <summary>Sends every request to the socket, whatever its host name.</summary>
-    public static SocketsHttpHandler Handler(EngineAddress engine, int connections, Action<Socket>? opened = null) => new()
+    public static SocketsHttpHandler CreateHandler(EngineAddress engine, int connections, Action<Socket>? opened = null) => new()
     {
         UseProxy = false,
         UseCookies = false,
@@ -175,7 +175,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     };
 
     // The host name is never resolved: the connection always goes to the socket.
-    private static HttpRequestMessage Request(HttpMethod method, string path, EngineRequestBody? body)
+    private static HttpRequestMessage CreateRequest(HttpMethod method, string path, EngineRequestBody? body)
     {
         var request = new HttpRequestMessage(method, "http://engine" + path) { Content = body?.Content };
         if (body?.RegistryAuth is { } auth)
@@ -196,13 +196,13 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         throw await EngineExceptionMapper.ReadAsync(response, call, ct);
     }
 
-    private static EngineApiVersion Newest(EngineCallDescription call, string? offered)
+    private static EngineApiVersion SelectVersion(EngineCallDescription call, string? offered)
     {
         if (EngineApiVersion.Parse(offered) is not { } newest)
-            throw EngineException.Unsupported(call, $"the server at this socket is not a Docker Engine (API version '{offered}')");
+            throw EngineException.CreateUnsupported(call, $"the server at this socket is not a Docker Engine (API version '{offered}')");
         if (newest < EngineApiVersion.Oldest)
         {
-            throw EngineException.Unsupported(
+            throw EngineException.CreateUnsupported(
                 call, $"it supports API version {newest}, but Gantry needs at least {EngineApiVersion.Oldest} (Docker Engine 20.10). Upgrade Docker");
         }
 
@@ -211,21 +211,21 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
 
     // Engines drop old versions: 29 refuses everything below 1.44. A ping does not report the oldest one, so an engine
     // that is newer than Gantry is asked for it.
-    private async Task<EngineApiVersion> OurNewestAsync(EngineCallDescription call, CancellationToken ct)
+    private async Task<EngineApiVersion> VerifyNewestVersionAsync(EngineCallDescription call, CancellationToken ct)
     {
-        using var response = await SendAsync(_calls, call, Request(HttpMethod.Get, "/version", body: null), ct);
+        using var response = await SendAsync(_calls, call, CreateRequest(HttpMethod.Get, "/version", body: null), ct);
         await using var stream = await response.Content.ReadAsStreamAsync(ct);
         var engineVersion = await JsonSerializer.DeserializeAsync(stream, DockerJsonContext.Default.EngineVersion, ct);
         if (EngineApiVersion.Parse(engineVersion?.OldestApiVersion) is { } oldest && oldest > EngineApiVersion.Newest)
         {
-            throw EngineException.Unsupported(
+            throw EngineException.CreateUnsupported(
                 call, $"it no longer supports API versions below {oldest}, but this version of Gantry supports at most {EngineApiVersion.Newest}. Upgrade Gantry");
         }
 
         return EngineApiVersion.Newest;
     }
 
-    private async Task<T> WithinAsync<T>(
+    private async Task<T> RunWithTimeoutAsync<T>(
         EngineCallDescription call, TimeSpan deadline, Func<CancellationToken, Task<T>> work, CancellationToken ct)
     {
         using var timer = new CancellationTokenSource(deadline, time);
@@ -241,7 +241,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         }
         catch (Exception e) when (timer.IsCancellationRequested && e is not EngineException)
         {
-            throw EngineException.DeadlinePassed(call, engine, deadline);
+            throw EngineException.CreateTimeout(call, engine, deadline);
         }
         catch (Exception e) when (EngineExceptionMapper.Translate(e, call, engine) is { } fault)
         {

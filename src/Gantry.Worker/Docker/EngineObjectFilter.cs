@@ -12,9 +12,9 @@ internal sealed record EngineObjectFilter
         ImmutableSortedDictionary.Create<string, ImmutableList<string>>(StringComparer.Ordinal);
 
     /// <param name="label"><c>key</c> or <c>key=value</c>.</param>
-    public static EngineObjectFilter Label(string label) => None.And("label", label);
+    public static EngineObjectFilter FromLabel(string label) => None.With("label", label);
 
-    public EngineObjectFilter And(string key, string value) =>
+    public EngineObjectFilter With(string key, string value) =>
         this with { Terms = Terms.SetItem(key, Terms.GetValueOrDefault(key, []).Add(value)) };
 
     /// <returns>The <c>filters</c> query value; null if there is nothing to filter.</returns>

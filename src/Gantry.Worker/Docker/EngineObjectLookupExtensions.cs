@@ -19,7 +19,7 @@ internal static class EngineObjectLookupExtensions
             {
                 // With containerd's image store, the default since Docker 29, an image that no registry has gets a digest all
                 // the same. It is the image's id, and once the tag refers to a newer build, only the id still finds the image.
-                return ImageReferenceParser.DigestOf(image) is { } id ? await images.FindAsync(id, ct) : null;
+                return ImageReferenceParser.GetDigest(image) is { } id ? await images.FindAsync(id, ct) : null;
             }
         }
     }

@@ -13,7 +13,7 @@ internal sealed record EngineRegistryAuth(
     [property: JsonPropertyName("password")] string? Password,
     [property: JsonPropertyName("identitytoken")] string? IdentityToken = null)
 {
-    public static EngineRegistryAuth Of(Model.Stacks.RegistryLogin login) => new(login.Host, login.Username, login.Password, login.IdentityToken);
+    public static EngineRegistryAuth FromLogin(Model.Stacks.RegistryLogin login) => new(login.Host, login.Username, login.Password, login.IdentityToken);
 
     // A record prints all its members, so the password would sooner or later end up in logs or exception texts.
     public override string ToString() => $"login of {UserName ?? "token"} at {Server}";

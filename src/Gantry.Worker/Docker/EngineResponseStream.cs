@@ -12,7 +12,7 @@ internal sealed class EngineResponseStream(
 {
     public override bool CanWrite => inner.CanWrite;
 
-    public EngineException Broken(string reason) => EngineException.Unreachable(call, engine, reason, cause: null);
+    public EngineException CreateBrokenStreamError(string reason) => EngineException.CreateUnreachable(call, engine, reason, cause: null);
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -24,7 +24,7 @@ internal sealed class EngineResponseStream(
         }
         catch (Exception) when (timer is { IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)
         {
-            throw EngineException.DeadlinePassed(call, engine, silence ?? default);
+            throw EngineException.CreateTimeout(call, engine, silence ?? default);
         }
         catch (Exception e) when (EngineExceptionMapper.Translate(e, call, engine) is { } fault)
         {

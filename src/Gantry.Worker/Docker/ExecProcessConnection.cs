@@ -1,7 +1,7 @@
 namespace Gantry.Worker.Docker;
 
 /// <summary>
-/// The connection to a process started by exec: read its output from <see cref="OutputAsync"/>, write its input. One
+/// The connection to a process started by exec: read its output from <see cref="ReadOutputAsync"/>, write its input. One
 /// reader and one writer at a time.
 /// </summary>
 /// <param name="stream">Bidirectional; disposed with the session.</param>
@@ -19,7 +19,7 @@ internal sealed class ExecProcessConnection(Stream stream, bool tty, Action clos
     public void CloseInput() => closeInput();
 
     /// <summary>Ends when the process exits.</summary>
-    public IAsyncEnumerable<OutputFrame> OutputAsync(CancellationToken ct) => _reader.ReadAsync(tty, ct);
+    public IAsyncEnumerable<OutputFrame> ReadOutputAsync(CancellationToken ct) => _reader.ReadAsync(tty, ct);
 
     public ValueTask DisposeAsync() => stream.DisposeAsync();
 }

@@ -13,30 +13,30 @@ internal static class ExternalNetworkInspector
     private const string WithoutAddress = "com.docker.network.bridge.inhibit_ipv4";
 
     /// <returns>Null if neither DNS names nor published ports can work on the network.</returns>
-    public static ExternalNetworkSubnet? RangeOf(NetworkDetails network)
+    public static ExternalNetworkSubnet? FindRange(NetworkDetails network)
     {
-        if (Problem(network) is not null || PoolOf(network) is not var (range, pool))
+        if (FindProblem(network) is not null || FindPool(network) is not var (range, pool))
             return null;
 
         // Engine 20.10 returns the gateway only if a user set it, and with an ip_range it is not the first address.
-        var gateway = ParseAddress(pool.Gateway) ?? LocalBridges.AddressIn(range) ?? NetworkSubnetCalculator.GatewayOf(range);
+        var gateway = ParseAddress(pool.Gateway) ?? LocalBridges.FindHostAddress(range) ?? NetworkSubnetCalculator.GetGateway(range);
         return new ExternalNetworkSubnet($"{range}", $"{gateway}", network.Internal);
     }
 
     /// <returns>Why a task cannot join the network, for display; null if it can.</returns>
-    public static string? Problem(NetworkDetails network)
+    public static string? FindProblem(NetworkDetails network)
     {
         const string Advice = "DNS and published ports need a bridge network with an IPv4 subnet";
         if (network.Driver != Bridge)
             return $"it is an external network with the driver '{network.Driver}': {Advice}";
-        if (PoolOf(network) is null)
+        if (FindPool(network) is null)
             return $"it is an external network without an IPv4 subnet: {Advice}";
         return network.Options.GetValueOrDefault(WithoutAddress) == "true"
             ? $"it is an external network whose bridge has no IP address ({WithoutAddress}): {Advice}"
             : null;
     }
 
-    private static (IPNetwork Range, IpamAddressPool Pool)? PoolOf(NetworkDetails network)
+    private static (IPNetwork Range, IpamAddressPool Pool)? FindPool(NetworkDetails network)
     {
         foreach (var pool in network.Addressing?.Config ?? [])
         {

@@ -21,9 +21,9 @@ internal interface IEngine
     /// <summary>Responds within the ping timeout or throws. All later calls use the returned version.</summary>
     Task<EngineApiVersion> PingAsync(CancellationToken ct);
 
-    Task<EngineVersion> VersionAsync(CancellationToken ct);
+    Task<EngineVersion> GetVersionAsync(CancellationToken ct);
 
-    Task<EngineInfo> InfoAsync(CancellationToken ct);
+    Task<EngineInfo> GetInfoAsync(CancellationToken ct);
 
     /// <summary>Checks the login at the registry; throws if it is rejected.</summary>
     /// <exception cref="EngineException">
@@ -42,5 +42,5 @@ internal interface IEngine
     /// </summary>
     /// <param name="since">Inclusive; null starts now. To resume, pass <see cref="EngineEvent.TimeNano"/> of the last
     /// event plus one. To miss nothing around a list call, pass the time just before it.</param>
-    IAsyncEnumerable<EngineEvent> EventsAsync(EngineObjectFilter filter, EngineTimestamp? since, CancellationToken ct);
+    IAsyncEnumerable<EngineEvent> WatchEventsAsync(EngineObjectFilter filter, EngineTimestamp? since, CancellationToken ct);
 }

@@ -51,5 +51,5 @@ internal interface IEngineContainerApi
     /// Reads a container's output, also of stopped ones. With follow it ends when the container does; engine 20.10 then
     /// omits a last line without a line feed (measured, 6 of 6), which only a read without follow returns.
     /// </summary>
-    IAsyncEnumerable<OutputFrame> LogsAsync(string container, ContainerLogQuery query, CancellationToken ct);
+    IAsyncEnumerable<OutputFrame> ReadLogsAsync(string container, ContainerLogQuery query, CancellationToken ct);
 }

@@ -17,7 +17,7 @@ internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IR
     /// <param name="containers">All containers on the engine, including stopped and foreign ones.</param>
     /// <param name="keep">References and identities that services still refer to.</param>
     /// <param name="isDiskFull">If true, unused images are removed at once.</param>
-    public static ImageGarbageCollectionPlan For(
+    public static ImageGarbageCollectionPlan Create(
         IReadOnlyList<PulledImage> pulled,
         IReadOnlyList<ImageSummary> images,
         IReadOnlyList<ContainerSummary> containers,
@@ -27,12 +27,12 @@ internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IR
     {
         var present = images.GroupBy(i => i.Id).ToDictionary(g => g.Key, g => g.First());
         var inContainers = containers.Select(c => c.ImageId).OfType<string>().ToHashSet();
-        var kept = keep.Select(ImageReferenceParser.Familiar).ToHashSet();
+        var kept = keep.Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
         var ours = pulled.Where(p => present.ContainsKey(p.Id)).ToList();
-        var used = ours.Where(p => inContainers.Contains(p.Id) || IsKept(present[p.Id], kept)).ToList();
+        var used = ours.Where(p => inContainers.Contains(p.Id) || IsRetained(present[p.Id], kept)).ToList();
         var toRemove = ours.Except(used)
             .Where(p => isDiskFull || now - p.LastUsed >= UnusedFor)
-            .Where(p => NamesOf(present[p.Id]).All(p.References.Contains))
+            .Where(p => GetNames(present[p.Id]).All(p.References.Contains))
             .OrderBy(p => p.LastUsed)
             .ThenBy(p => p.Id, StringComparer.Ordinal);
         return new ImageGarbageCollectionPlan(
@@ -41,22 +41,22 @@ internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IR
             [.. toRemove.Select(p => present[p.Id])]);
     }
 
-    public static bool IsKept(ImageSummary image, IReadOnlySet<string> kept) =>
-        kept.Contains(image.Id) || NamesOf(image).Any(n => kept.Contains(ImageReferenceParser.Familiar(n)));
+    public static bool IsRetained(ImageSummary image, IReadOnlySet<string> kept) =>
+        kept.Contains(image.Id) || GetNames(image).Any(n => kept.Contains(ImageReferenceParser.ToFamiliarName(n)));
 
     /// <summary>What to remove so that the image is deleted completely: every name, or the image itself if it has none.</summary>
-    public static IReadOnlyList<string> NamesToRemove(ImageSummary image)
+    public static IReadOnlyList<string> GetNamesToRemove(ImageSummary image)
     {
-        var (tags, digests) = (Named(image.RepoTags), Named(image.RepoDigests));
+        var (tags, digests) = (WithoutPlaceholders(image.RepoTags), WithoutPlaceholders(image.RepoDigests));
 
         // Removing the last tag of a repository also removes its digest.
         if (tags.Count > 0)
-            return [.. tags, .. digests.Where(d => !tags.Any(t => ImageReferenceParser.NameOf(t) == ImageReferenceParser.NameOf(d)))];
+            return [.. tags, .. digests.Where(d => !tags.Any(t => ImageReferenceParser.GetRepository(t) == ImageReferenceParser.GetRepository(d)))];
         return digests.Count > 1 ? digests : [image.Id];
     }
 
     /// <summary>Without the placeholders that lists show for missing names.</summary>
-    public static IReadOnlyList<string> Named(IEnumerable<string> names) => [.. names.Except(NoNames)];
+    public static IReadOnlyList<string> WithoutPlaceholders(IEnumerable<string> names) => [.. names.Except(NoNames)];
 
-    private static IEnumerable<string> NamesOf(ImageSummary image) => Named(image.RepoTags.Concat(image.RepoDigests));
+    private static IEnumerable<string> GetNames(ImageSummary image) => WithoutPlaceholders(image.RepoTags.Concat(image.RepoDigests));
 }

@@ -24,7 +24,7 @@ internal sealed partial class ImageGarbageCollector(
     private string? _engineFolder;
 
     /// <summary>Sets the images that services still refer to. Nothing is removed before the first call.</summary>
-    public void Keep(IReadOnlyList<string> images) => _keep = images;
+    public void SetRetainedImages(IReadOnlyList<string> images) => _keep = images;
 
     /// <summary>Runs one collection. Called only by the loop and by tests.</summary>
     public async Task CollectAsync(CancellationToken ct)
@@ -32,10 +32,10 @@ internal sealed partial class ImageGarbageCollector(
         if (_keep is not { } keep || pulled.All.Count == 0)
             return;
 
-        _engineFolder ??= (await engine.InfoAsync(ct)).DockerRootDir;
+        _engineFolder ??= (await engine.GetInfoAsync(ct)).DockerRootDir;
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
-        var plan = ImageGarbageCollectionPlan.For(pulled.All, images, containers, keep, IsDiskFull(), time.GetUtcNow());
+        var plan = ImageGarbageCollectionPlan.Create(pulled.All, images, containers, keep, IsDiskFull(), time.GetUtcNow());
         foreach (var id in plan.Gone)
             pulled.Forget(id);
         pulled.Use(plan.Used, time.GetUtcNow());
@@ -60,10 +60,10 @@ internal sealed partial class ImageGarbageCollector(
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
         List<PrunedImage> pruned = [];
-        foreach (var image in ImageGarbageCollectionPlan.For(pulled.All, images, containers, keep, isDiskFull: true, time.GetUtcNow()).ToRemove)
+        foreach (var image in ImageGarbageCollectionPlan.Create(pulled.All, images, containers, keep, isDiskFull: true, time.GetUtcNow()).ToRemove)
         {
             if (isDryRun || await RemoveAsync(image, ct))
-                pruned.Add(new PrunedImage(ImageGarbageCollectionPlan.Named(image.RepoTags) is [var tag, ..] ? tag : image.Id, image.Size));
+                pruned.Add(new PrunedImage(ImageGarbageCollectionPlan.WithoutPlaceholders(image.RepoTags) is [var tag, ..] ? tag : image.Id, image.Size));
         }
 
         return pruned;
@@ -92,13 +92,13 @@ internal sealed partial class ImageGarbageCollector(
     {
         // A deploy may have referred to it since the plan was made. If one does so during this call, its task pulls the
         // image again.
-        var kept = (_keep ?? []).Select(ImageReferenceParser.Familiar).ToHashSet();
-        if (ImageGarbageCollectionPlan.IsKept(image, kept))
+        var kept = (_keep ?? []).Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
+        if (ImageGarbageCollectionPlan.IsRetained(image, kept))
             return false;
         try
         {
             // Without force, so that the engine refuses to remove an image that a container uses.
-            foreach (var name in ImageGarbageCollectionPlan.NamesToRemove(image))
+            foreach (var name in ImageGarbageCollectionPlan.GetNamesToRemove(image))
                 await engine.Images.RemoveAsync(name, force: false, ct);
             pulled.Forget(image.Id);
             LogRemoved(string.Join(", ", image.RepoTags.Concat(image.RepoDigests)), image.Id);

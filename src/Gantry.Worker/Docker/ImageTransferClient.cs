@@ -37,7 +37,7 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
             try
             {
                 // Any deployer can write a name beside the id of an image of their own.
-                var isNamed = !ImageReferenceParser.IsId(image) || offer.Tags.Contains(ImageReferenceParser.Familiar(name));
+                var isNamed = !ImageReferenceParser.IsId(image) || offer.Tags.Contains(ImageReferenceParser.ToFamiliarName(name));
                 return new ImageFetchResult(await ReceiveAsync(stream, offer, isNamed ? name : null, takesName: false, progress, ct), null);
             }
             catch (WorkerConnectionException) when (offer.From is { } source && !failed.Contains(source))
@@ -57,7 +57,7 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
         }
         catch (EngineException missing)
         {
-            await stream.WriteMessageAsync(ImageOffer.None(missing.Message), ct);
+            await stream.WriteMessageAsync(ImageOffer.FromProblem(missing.Message), ct);
             return;
         }
 
@@ -77,7 +77,7 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
         if (name is null || ImageReferenceParser.IsId(name) || ImageReferenceParser.HasDigest(name) || (!takesName && await engine.Images.FindAsync(name, ct) is not null))
             return id;
         var tagged = ImageReferenceParser.WithTag(name);
-        var repository = ImageReferenceParser.NameOf(tagged);
+        var repository = ImageReferenceParser.GetRepository(tagged);
         await engine.Images.TagAsync(id, repository, tagged[(repository.Length + 1)..], ct);
         return id;
     }
@@ -112,7 +112,7 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
 
     private async Task<string> LoadAsync(Stream stream, ImageOffer offer, string? name, Action<string> progress, CancellationToken ct)
     {
-        await stream.WriteMessageAsync(new ImageOfferResponse(await KnownLayersAsync(offer.Layers, ct)), ct);
+        await stream.WriteMessageAsync(new ImageOfferResponse(await CountKnownLayersAsync(offer.Layers, ct)), ct);
         var archive = new IncomingImageArchive(new ChunkedStreamReader(stream), name ?? offer.Id, offer.Bytes, Silence, progress, time);
         try
         {
@@ -125,7 +125,7 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
     }
 
     /// <summary>Returns how many of the first layers some image here has. An engine can only reuse a layer on the same layers.</summary>
-    private async Task<int> KnownLayersAsync(IReadOnlyList<string> wanted, CancellationToken ct)
+    private async Task<int> CountKnownLayersAsync(IReadOnlyList<string> wanted, CancellationToken ct)
     {
         var most = 0;
         foreach (var image in await engine.Images.ListAsync(EngineObjectFilter.None, ct))

@@ -34,7 +34,7 @@ internal sealed class LogLineAssembler(bool tty)
             yield return [.. lines.Add(frame.Bytes.Span).Select(line => new OutputLine(frame.Source, line.At, line.Text))];
         }
 
-        yield return [.. from output in outputs let rest = output.Value.Rest() where rest is not null select new OutputLine(output.Key, rest.Value.At, rest.Value.Text)];
+        yield return [.. from output in outputs let rest = output.Value.Flush() where rest is not null select new OutputLine(output.Key, rest.Value.At, rest.Value.Text)];
     }
 
     /// <returns>The lines that this piece completes.</returns>
@@ -42,7 +42,7 @@ internal sealed class LogLineAssembler(bool tty)
     {
         if (!tty)
         {
-            var at = CutTime(ref piece);
+            var at = ReadTimestamp(ref piece);
             if (_pending.WrittenCount == 0)
                 _at = at;
         }
@@ -50,30 +50,30 @@ internal sealed class LogLineAssembler(bool tty)
         var lines = new List<(DateTimeOffset, string)>();
         for (var end = piece.IndexOf(LineFeed); end >= 0; end = piece.IndexOf(LineFeed))
         {
-            Keep(piece[..end]);
-            lines.Add(Take());
+            AppendPending(piece[..end]);
+            lines.Add(TakeLine());
             piece = piece[(end + 1)..];
         }
 
-        Keep(piece);
+        AppendPending(piece);
         return lines;
     }
 
     /// <returns>The last line if it has no line end; null if there is none.</returns>
-    public (DateTimeOffset At, string Text)? Rest() => _pending.WrittenCount > 0 ? Take() : null;
+    public (DateTimeOffset At, string Text)? Flush() => _pending.WrittenCount > 0 ? TakeLine() : null;
 
-    private void Keep(ReadOnlySpan<byte> text)
+    private void AppendPending(ReadOnlySpan<byte> text)
     {
         var kept = Math.Min(text.Length, LongestLine - _pending.WrittenCount);
         _pending.Write(text[..kept]);
         _dropped += text.Length - kept;
     }
 
-    private (DateTimeOffset At, string Text) Take()
+    private (DateTimeOffset At, string Text) TakeLine()
     {
         var line = _pending.WrittenSpan;
         if (tty)
-            _at = CutTime(ref line);
+            _at = ReadTimestamp(ref line);
 
         var stamp = _pending.WrittenSpan[..^line.Length];
         var text = Encoding.UTF8.GetString(stamp.IsEmpty ? line : Without(stamp, line)).TrimEnd('\r');
@@ -97,18 +97,18 @@ internal sealed class LogLineAssembler(bool tty)
     }
 
     /// <param name="text">Set to the text after the time.</param>
-    private static DateTimeOffset CutTime(ref ReadOnlySpan<byte> text)
+    private static DateTimeOffset ReadTimestamp(ref ReadOnlySpan<byte> text)
     {
         var space = text.IndexOf((byte)' ');
         var stamp = space < 0 ? text.TrimEnd(LineFeed) : text[..space];
-        if (!DateTimeOffset.TryParse(Cut(Encoding.ASCII.GetString(stamp)), out var at))
+        if (!DateTimeOffset.TryParse(TruncateTimestamp(Encoding.ASCII.GetString(stamp)), out var at))
             return default;
         text = space < 0 ? text[stamp.Length..] : text[(space + 1)..];
         return at;
     }
 
     // Parsing would round the extra digits, and with a time later than its line, --since would skip that line.
-    private static string Cut(string stamp) => stamp.Length > TicksEnd && stamp[^1] == 'Z' ? $"{stamp[..TicksEnd]}Z" : stamp;
+    private static string TruncateTimestamp(string stamp) => stamp.Length > TicksEnd && stamp[^1] == 'Z' ? $"{stamp[..TicksEnd]}Z" : stamp;
 }
 
 /// <summary>A line that a container wrote, without its end.</summary>

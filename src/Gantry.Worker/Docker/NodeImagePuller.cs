@@ -33,7 +33,7 @@ internal sealed partial class NodeImagePuller(
     {
         var isId = ImageReferenceParser.IsId(image);
         var present = container.PullPolicy == PullPolicy.Always && !isId ? null
-            : await engine.Images.FindAsync(_own.GetValueOrDefault(image, image), ct) ?? await SameAsync(container.Image, content, ct);
+            : await engine.Images.FindAsync(_own.GetValueOrDefault(image, image), ct) ?? await FindSameContentAsync(container.Image, content, ct);
         if (present is not null && !(container.PullAfter is { } age && !isId && IsOlder(image, present, age)))
             return present;
         await GetSharedAsync(new ImagePullRequest(image, container, content), present is null, progress, ct);
@@ -49,8 +49,8 @@ internal sealed partial class NodeImagePuller(
             await EnsureAsync(image, new ContainerSpec(image) { PullPolicy = policy, PullAfter = container.PullAfter }, progress, ct);
     }
 
-    private async Task<ImageDetails?> SameAsync(string name, string? content, CancellationToken ct) =>
-        content is not null && await engine.Images.FindAsync(name, ct) is { } named && ImageContentHash.HashOf(named) == content ? named : null;
+    private async Task<ImageDetails?> FindSameContentAsync(string name, string? content, CancellationToken ct) =>
+        content is not null && await engine.Images.FindAsync(name, ct) is { } named && ImageContentHash.Compute(named) == content ? named : null;
 
     /// <summary>Receives an image that a client sends to this node.</summary>
     /// <param name="name">The name that it gets here, even if another image has it.</param>
@@ -62,7 +62,7 @@ internal sealed partial class NodeImagePuller(
             var offer = await stream.ReadMessageAsync<ImageOffer>(ct);
             var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
             var id = await transfers.ReceiveAsync(stream, offer, name, takesName: true, static _ => { }, ct);
-            Remember(await engine.Images.InspectAsync(id, ct), before);
+            RecordPull(await engine.Images.InspectAsync(id, ct), before);
             receipt = new ImageTransferResult(id);
         }
         catch (EngineException refused)
@@ -76,7 +76,7 @@ internal sealed partial class NodeImagePuller(
     // A digest always means the same image: there is nothing newer to pull. source: docker/compose pkg/compose/pull.go, mustPull
     private bool IsOlder(string image, ImageDetails present, TimeSpan age)
     {
-        var (tagged, pulledAt) = (present.Metadata?.LastTagTime, pulled.PulledAt(present.Id));
+        var (tagged, pulledAt) = (present.Metadata?.LastTagTime, pulled.GetPullTime(present.Id));
         var since = tagged > pulledAt || pulledAt is null ? tagged : pulledAt;
         return !ImageReferenceParser.HasDigest(image) && !(time.GetUtcNow() - since <= age);
     }
@@ -101,7 +101,7 @@ internal sealed partial class NodeImagePuller(
         {
             lock (_lock)
             {
-                pull.Leave(progress);
+                pull.Unsubscribe(progress);
                 if ((pull.Done.IsCompleted || pull.IsAbandoned) && _pulls.GetValueOrDefault(key) == pull)
                 {
                     _pulls.Remove(key);
@@ -118,7 +118,7 @@ internal sealed partial class NodeImagePuller(
         if (ImageReferenceParser.IsId(image) || container.PullPolicy is PullPolicy.Never or PullPolicy.Build)
         {
             if (await FetchAsync(wanted, isOnlyIfLocal: false, progress, ct) is { } problem)
-                throw Missing(image, container, problem);
+                throw CreateMissingImageError(image, container, problem);
         }
         else if (!isMissing || container.PullPolicy == PullPolicy.Always)
         {
@@ -131,15 +131,15 @@ internal sealed partial class NodeImagePuller(
             await PullOrFetchAsync(wanted, progress, ct);
         }
 
-        Remember(await engine.Images.InspectAsync(_own.GetValueOrDefault(image, image), ct), before);
+        RecordPull(await engine.Images.InspectAsync(_own.GetValueOrDefault(image, image), ct), before);
     }
 
-    private static EngineException Missing(string image, ContainerSpec container, string problem)
+    private static EngineException CreateMissingImageError(string image, ContainerSpec container, string problem)
     {
         var fix = ImageReferenceParser.IsId(image)
             ? "A newer build may have replaced the image. Send it again with 'gantry image push', or push it to a registry and use its registry name in the compose file"
             : $"The pull_policy is '{(container.PullPolicy is PullPolicy.Never ? "never" : "build")}', so the image is not pulled from a registry";
-        return EngineException.Refused(null, new EngineCallDescription("use the image", container.Image), $"it is not on this node, and {problem}. {fix}");
+        return EngineException.CreateRefused(null, new EngineCallDescription("use the image", container.Image), $"it is not on this node, and {problem}. {fix}");
     }
 
     private async Task PullOrFetchAsync(ImagePullRequest wanted, Action<string> progress, CancellationToken ct)
@@ -166,7 +166,7 @@ internal sealed partial class NodeImagePuller(
 
             // Engines with another image store give the same image another id. But the sender may be compromised: only an image
             // with the content that the cluster has on record may run in place of the one that was asked for.
-            if (ImageContentHash.HashOf(await engine.Images.InspectAsync(id, ct)) != wanted.Content)
+            if (ImageContentHash.Compute(await engine.Images.InspectAsync(id, ct)) != wanted.Content)
                 return "the image that another node sent has different content";
             _own[wanted.Image] = id;
             return null;
@@ -181,7 +181,7 @@ internal sealed partial class NodeImagePuller(
     {
         var layers = new PullProgressSummary(image);
         progress(layers.Begun);
-        var login = await loginFor(ImageReferenceParser.HostOf(image), ct);
+        var login = await loginFor(ImageReferenceParser.GetRegistryHost(image), ct);
         LogPulling(image);
         try
         {
@@ -193,14 +193,14 @@ internal sealed partial class NodeImagePuller(
         }
         catch (EngineException silent) when (silent.Failure == EngineFailureReason.DeadlinePassed)
         {
-            throw EngineException.PullStalled(image, ImageReferenceParser.HostOf(image), silent);
+            throw EngineException.CreatePullStalled(image, ImageReferenceParser.GetRegistryHost(image), silent);
         }
 
         LogPulled(image);
     }
 
     // We own only images of which neither the image nor its names were on the node before the pull.
-    private void Remember(ImageDetails image, IReadOnlyList<ImageSummary> before)
+    private void RecordPull(ImageDetails image, IReadOnlyList<ImageSummary> before)
     {
         if (before.Any(i => i.Id == image.Id) && !pulled.Has(image.Id))
             return;

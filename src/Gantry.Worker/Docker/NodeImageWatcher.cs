@@ -42,7 +42,7 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
 
     private async Task ListenAsync(CancellationToken ct)
     {
-        await using var events = engine.EventsAsync(EngineObjectFilter.None.And("type", "image"), since: EngineTimestamp.From(time.GetUtcNow()), ct).GetAsyncEnumerator(ct);
+        await using var events = engine.WatchEventsAsync(EngineObjectFilter.None.With("type", "image"), since: EngineTimestamp.From(time.GetUtcNow()), ct).GetAsyncEnumerator(ct);
         var next = events.MoveNextAsync().AsTask();
         while (true)
         {
@@ -60,7 +60,7 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
     {
         var images = (await engine.Images.ListAsync(EngineObjectFilter.None, ct))
             .OrderBy(i => i.Id, StringComparer.Ordinal)
-            .Select(i => new NodeImage(i.Id, i.Size) { Tags = ImageGarbageCollectionPlan.Named(i.RepoTags), Digests = ImageGarbageCollectionPlan.Named(i.RepoDigests) })
+            .Select(i => new NodeImage(i.Id, i.Size) { Tags = ImageGarbageCollectionPlan.WithoutPlaceholders(i.RepoTags), Digests = ImageGarbageCollectionPlan.WithoutPlaceholders(i.RepoDigests) })
             .ToList();
         if (_images is { } known && JsonWithoutDefaults.AreEqual(known, images))
             return;

@@ -37,7 +37,7 @@ internal sealed class NodeNetworkProvisioner(
     public Func<IReadOnlyList<string>> Entries { get; init; } = () => [];
 
     /// <summary>Ranges that were assigned but cannot be used.</summary>
-    public IReadOnlyList<SubnetConflict> Refused => _refusals.Among(_assigned);
+    public IReadOnlyList<SubnetConflict> Refused => _refusals.GetConflicts(_assigned);
 
     public void Assign(IReadOnlyList<AssignedNetwork> networks)
     {
@@ -60,13 +60,13 @@ internal sealed class NodeNetworkProvisioner(
     }
 
     /// <summary>Address of our DNS server on the network, which is the bridge's address. Null while unknown.</summary>
-    public IPAddress? GatewayOf(string network)
+    public IPAddress? FindGateway(string network)
     {
         if (_assigned.GetValueOrDefault(network) is not { } assigned)
             return null;
         if (assigned.Spec.External)
             return _external?.GetValueOrDefault(network) is { } range ? IPAddress.Parse(range.Gateway) : null;
-        return assigned.Subnet is { } subnet ? NetworkSubnetCalculator.GatewayOf(IPNetwork.Parse(subnet), assigned.Gateway) : null;
+        return assigned.Subnet is { } subnet ? NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(subnet), assigned.Gateway) : null;
     }
 
     /// <summary>
@@ -78,7 +78,7 @@ internal sealed class NodeNetworkProvisioner(
         _assigned.GetValueOrDefault(network) is { } assigned && (assigned.Spec.External || assigned.Spec.Internal || assigned.Spec.Subnet is not null || assigned.Stack != stack);
 
     /// <summary>Inspects every assigned external network, because others may create, change or remove them at any time.</summary>
-    public async Task LearnAsync(CancellationToken ct)
+    public async Task InspectExternalNetworksAsync(CancellationToken ct)
     {
         // Skip the engine call if there are no external networks and there were none before.
         var wanted = _assigned.Values.Where(n => n.Spec.External).Select(n => n.Spec.Name).ToList();
@@ -90,7 +90,7 @@ internal sealed class NodeNetworkProvisioner(
             var seen = new Dictionary<string, ExternalNetworkSubnet>();
             foreach (var network in wanted)
             {
-                if (await FindAsync(network, ct) is { } details && ExternalNetworkInspector.RangeOf(details) is { } range)
+                if (await FindAsync(network, ct) is { } details && ExternalNetworkInspector.FindRange(details) is { } range)
                     seen[network] = range;
             }
 
@@ -109,7 +109,7 @@ internal sealed class NodeNetworkProvisioner(
     public Task NextMade => _made.Next;
 
     /// <summary>Lists the engine's current networks in one call.</summary>
-    public async Task<NodeNetworkList> SurveyAsync(CancellationToken ct)
+    public async Task<NodeNetworkList> GetInventoryAsync(CancellationToken ct)
     {
         // The engine creates a network's interface before it lists the network, so a range assigned to us is ours or
         // about to be. If somebody else has that range, the engine rejects our network and lists theirs.
@@ -118,8 +118,8 @@ internal sealed class NodeNetworkProvisioner(
 
         // A network of ours that is no longer assigned still occupies its range until its last container is gone.
         // Before the first assignment those cannot be identified.
-        var ours = networks.Where(n => IsOurs(n) && (!_hasAssignment || _assigned.ContainsKey(n.Name))).SelectMany(n => n.Addressing.Ranges()).ToHashSet();
-        var others = networks.SelectMany(n => n.Addressing.Ranges());
+        var ours = networks.Where(n => IsOurs(n) && (!_hasAssignment || _assigned.ContainsKey(n.Name))).SelectMany(n => n.Addressing.GetRanges()).ToHashSet();
+        var others = networks.SelectMany(n => n.Addressing.GetRanges());
         return new NodeNetworkList(
             [.. others.Union(ofMachine).Where(r => !ours.Contains(r)).Distinct().Order(StringComparer.Ordinal)],
             [
@@ -128,7 +128,7 @@ internal sealed class NodeNetworkProvisioner(
                    let assigned = _assigned.GetValueOrDefault(network.Name)
                    where assigned is { Spec.External: false }
                    orderby network.Name
-                   select NetworkCreateRequestMapper.SpecOf(network, assigned.Spec),
+                   select NetworkCreateRequestMapper.ToSpec(network, assigned.Spec),
             ]);
     }
 
@@ -155,7 +155,7 @@ internal sealed class NodeNetworkProvisioner(
         await _one.WaitAsync(ct);
         try
         {
-            if (IsReady(network) || !await MakeAsync(network, ct))
+            if (IsReady(network) || !await ProvisionAsync(network, ct))
                 return;
             lock (_ready)
                 _ready[network] = _assigned.GetValueOrDefault(network)?.Subnet;
@@ -168,7 +168,7 @@ internal sealed class NodeNetworkProvisioner(
     }
 
     /// <returns>The attachments with an address of their own on networks where others are fixed.</returns>
-    public async Task<IReadOnlyList<NetworkAttachment>> AddressedAsync(IReadOnlyList<NetworkAttachment> attachments, CancellationToken ct)
+    public async Task<IReadOnlyList<NetworkAttachment>> AssignAddressesAsync(IReadOnlyList<NetworkAttachment> attachments, CancellationToken ct)
     {
         var addressed = new List<NetworkAttachment>(attachments.Count);
         foreach (var attachment in attachments)
@@ -216,15 +216,15 @@ internal sealed class NodeNetworkProvisioner(
     }
 
     /// <summary>The engine's networks that this cluster has created.</summary>
-    public Task<IReadOnlyList<NetworkDetails>> ListOursAsync(CancellationToken ct) => engine.Networks.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}"), ct);
+    public Task<IReadOnlyList<NetworkDetails>> ListOursAsync(CancellationToken ct) => engine.Networks.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}"), ct);
 
     public void Dispose() => _one.Dispose();
 
     // Checks both the assigned spec and the existing network: either may have changed since the deploy.
     private void RequirePlain(string network, List<NetworkDetails> made)
     {
-        if (_assigned.GetValueOrDefault(network)?.Spec is { } spec && (spec.External || made.Select(n => NetworkCreateRequestMapper.SpecOf(n, spec)).Append(spec).Any(HostPrivilegeDetector.ReachesOut)))
-            throw EngineException.Refused(null, new EngineCallDescription("join the network", network), "it is external or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
+        if (_assigned.GetValueOrDefault(network)?.Spec is { } spec && (spec.External || made.Select(n => NetworkCreateRequestMapper.ToSpec(n, spec)).Append(spec).Any(HostPrivilegeDetector.HasHostAccess)))
+            throw EngineException.CreateRefused(null, new EngineCallDescription("join the network", network), "it is external or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
     }
 
     private bool IsReady(string network)
@@ -252,10 +252,10 @@ internal sealed class NodeNetworkProvisioner(
     }
 
     /// <returns>Whether the network is ours and need not be inspected again.</returns>
-    private async Task<bool> MakeAsync(string network, CancellationToken ct)
+    private async Task<bool> ProvisionAsync(string network, CancellationToken ct)
     {
         var assigned = _assigned.GetValueOrDefault(network)
-            ?? throw EngineException.Refused(null, new EngineCallDescription("join the network", network), "the manager has not assigned this network to the node");
+            ?? throw EngineException.CreateRefused(null, new EngineCallDescription("join the network", network), "the manager has not assigned this network to the node");
         var existing = await FindAsync(network, ct);
         if (assigned.Spec.External)
         {
@@ -264,7 +264,7 @@ internal sealed class NodeNetworkProvisioner(
         }
 
         if (assigned.Subnet is null)
-            throw SubnetUnavailableException.NotGiven(network, assigned.Problem);
+            throw SubnetUnavailableException.CreateNotAllocated(network, assigned.Problem);
         if (existing is not null && IsOurs(existing) && !existing.Addressing.HasRange(assigned.Subnet))
         {
             // Created with a range that was given up since. Containers that are still on it keep it until they are gone.
@@ -277,17 +277,17 @@ internal sealed class NodeNetworkProvisioner(
         if (existing is null)
             await CreateAsync(assigned, assigned.Subnet, ct);
         else if (!IsOurs(existing))
-            throw EngineException.Refused(null, new EngineCallDescription("create the network", network), "a network with this name already exists, but was not created by Gantry. Remove it, or declare it as external in the compose file");
+            throw EngineException.CreateRefused(null, new EngineCallDescription("create the network", network), "a network with this name already exists, but was not created by Gantry. Remove it, or declare it as external in the compose file");
         else if (_refusals.IsGivenUp(assigned, assigned.Subnet))
-            throw _refusals.Refuse(assigned, assigned.Subnet, cause: null);
+            throw _refusals.Reject(assigned, assigned.Subnet, cause: null);
         return true;
     }
 
     private void Join(string network, NetworkDetails? existing)
     {
-        var problem = existing is null ? "it is an external network that does not exist on this node. Create it first" : ExternalNetworkInspector.Problem(existing);
-        if (problem is not null || existing is null || ExternalNetworkInspector.RangeOf(existing) is not { } range)
-            throw EngineException.Refused(null, new EngineCallDescription("join the network", network), problem ?? "its subnet is invalid");
+        var problem = existing is null ? "it is an external network that does not exist on this node. Create it first" : ExternalNetworkInspector.FindProblem(existing);
+        if (problem is not null || existing is null || ExternalNetworkInspector.FindRange(existing) is not { } range)
+            throw EngineException.CreateRefused(null, new EngineCallDescription("join the network", network), problem ?? "its subnet is invalid");
         Become(new Dictionary<string, ExternalNetworkSubnet>(_external ?? []) { [network] = range });
     }
 
@@ -304,40 +304,40 @@ internal sealed class NodeNetworkProvisioner(
         // A range from the compose file is the user's responsibility: the engine reports what is wrong with it, unless
         // another network of ours has it. The manager never lets two have the same, so that one is about to be removed.
         if (assigned.Spec.Subnet is null && !_refusals.IsUsable(assigned, subnet))
-            throw _refusals.Refuse(assigned, subnet, cause: null);
+            throw _refusals.Reject(assigned, subnet, cause: null);
         try
         {
             // The engine finishes the call even if its task is replaced meanwhile, and the next task must find the network.
-            await engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(assigned, clusterId, subnet, await TrustedAsync(ct)), CancellationToken.None);
+            await engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(assigned, clusterId, subnet, await GetTrustedInterfacesAsync(ct)), CancellationToken.None);
             _refusals.Accept(assigned);
         }
         catch (EngineException exists) when (exists.IsConflict && exists.Reason.Contains("network with name", StringComparison.Ordinal))
         {
-            throw SubnetUnavailableException.JustCreated(assigned.Spec.Name, exists);
+            throw SubnetUnavailableException.CreateAlreadyExists(assigned.Spec.Name, exists);
         }
         catch (EngineException overlap) when (overlap.Reason.Contains("overlap", StringComparison.Ordinal) && assigned.Spec.Subnet is null)
         {
-            throw _refusals.Refuse(assigned, subnet, overlap);
+            throw _refusals.Reject(assigned, subnet, overlap);
         }
         catch (EngineException overlap) when (overlap.Reason.Contains("overlap", StringComparison.Ordinal))
         {
-            if (await OwnerOfAsync(subnet, ct) is not { } old)
+            if (await FindSubnetOwnerAsync(subnet, ct) is not { } old)
                 throw;
             if (!_assigned.ContainsKey(old.Name))
                 await RemoveAsync(old, ct);
-            throw SubnetUnavailableException.StillUsed(assigned.Spec.Name, subnet, old.Name, overlap);
+            throw SubnetUnavailableException.CreateStillInUse(assigned.Spec.Name, subnet, old.Name, overlap);
         }
     }
 
     // Since version 28, the engine drops external packets for a container's own address before our rules run.
-    private async Task<IReadOnlyList<string>> TrustedAsync(CancellationToken ct) =>
-        EngineApiVersion.Parse((await engine.VersionAsync(ct)).ApiVersion) >= FirstWithTrustedInterfaces ? Entries() : [];
+    private async Task<IReadOnlyList<string>> GetTrustedInterfacesAsync(CancellationToken ct) =>
+        EngineApiVersion.Parse((await engine.GetVersionAsync(ct)).ApiVersion) >= FirstWithTrustedInterfaces ? Entries() : [];
 
-    private async Task<NetworkDetails?> OwnerOfAsync(string subnet, CancellationToken ct)
+    private async Task<NetworkDetails?> FindSubnetOwnerAsync(string subnet, CancellationToken ct)
     {
         var wanted = IPNetwork.Parse(subnet);
         return (await ListOursAsync(ct)).FirstOrDefault(n =>
-            n.Addressing.Ranges().Any(r => IPNetwork.TryParse(r, out var range) && range.Overlaps(wanted)));
+            n.Addressing.GetRanges().Any(r => IPNetwork.TryParse(r, out var range) && range.Overlaps(wanted)));
     }
 
     private async Task<NetworkDetails?> FindAsync(string network, CancellationToken ct)

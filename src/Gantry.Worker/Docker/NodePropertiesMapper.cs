@@ -11,7 +11,7 @@ internal static class NodePropertiesMapper
 
     private const string GpuRuntime = "nvidia";
 
-    public static SortedDictionary<string, string> LabelsOf(EngineInfo info)
+    public static SortedDictionary<string, string> ParseLabels(EngineInfo info)
     {
         var labels = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var label in info.Labels)
@@ -24,14 +24,14 @@ internal static class NodePropertiesMapper
     }
 
     /// <summary>Named resources count as one each.</summary>
-    public static GenericResourceDictionary ResourcesOf(EngineInfo info) => GenericResourceDictionary.Of(
+    public static GenericResourceDictionary ParseResources(EngineInfo info) => GenericResourceDictionary.Create(
         from resource in info.GenericResources
         let kind = resource.DiscreteResourceSpec?.Kind ?? resource.NamedResourceSpec?.Kind
         where kind is not null
         select (kind, resource.DiscreteResourceSpec?.Value ?? 1));
 
     /// <returns>Null if the engine can start containers with GPUs but the driver does not list them: WSL and Jetson.</returns>
-    public static int? GpusOf(EngineInfo info, string driverFolder)
+    public static int? CountGpus(EngineInfo info, string driverFolder)
     {
         var listed = Directory.Exists(driverFolder) ? Directory.GetDirectories(driverFolder).Length : 0;
         return listed == 0 && info.Runtimes.ContainsKey(GpuRuntime) ? null : listed;

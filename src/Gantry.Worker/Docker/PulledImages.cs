@@ -27,7 +27,7 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> remembered, Action
     }
 
     /// <returns>Null if this worker did not pull it.</returns>
-    public DateTimeOffset? PulledAt(string id)
+    public DateTimeOffset? GetPullTime(string id)
     {
         lock (_lock)
             return _images.GetValueOrDefault(id)?.PulledAt;

@@ -20,15 +20,15 @@ internal static class RegistryAddressCheck
     /// <exception cref="EngineException">The registry of the image must not be asked.</exception>
     public static async Task RunAsync(EngineCallDescription call, string image, CancellationToken ct)
     {
-        var registry = ImageReferenceParser.HostOf(image);
+        var registry = ImageReferenceParser.GetRegistryHost(image);
         if (registry == ImageReferenceParser.DefaultHost || ImageReferenceParser.IsOnLoopbackHost(image))
             return;
         var name = registry.Split(':')[0];
-        var addresses = ImageReferenceParser.AddressOf(image) is { } given ? [given] : await ResolveAsync(name, ct);
+        var addresses = ImageReferenceParser.GetRegistryAddress(image) is { } given ? [given] : await ResolveAsync(name, ct);
         if (addresses.Exists(a => a.IsIPv6LinkLocal || a.GetAddressBytes() is [169, 254, _, _]))
-            throw EngineException.Refused(null, call, $"{registry} is at a link-local address, and Gantry does not use those as registries");
+            throw EngineException.CreateRefused(null, call, $"{registry} is at a link-local address, and Gantry does not use those as registries");
         if (addresses.Exists(NetworkSubnetCalculator.IsLoopback) && !await HasOwnHostsEntryAsync(name, ct))
-            throw EngineException.Refused(null, call, $"{name} resolves to this node's loopback address. If the registry is there, name it localhost in the image, or give {name} a line of its own in {HostsFile}");
+            throw EngineException.CreateRefused(null, call, $"{name} resolves to this node's loopback address. If the registry is there, name it localhost in the image, or give {name} a line of its own in {HostsFile}");
     }
 
     private static async Task<List<IPAddress>> ResolveAsync(string name, CancellationToken ct)

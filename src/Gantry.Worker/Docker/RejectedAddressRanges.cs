@@ -13,7 +13,7 @@ internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfac
     private readonly ConcurrentDictionary<string, string> _refused = new(StringComparer.Ordinal);
 
     /// <summary>Each one is reported until the manager assigns another range.</summary>
-    public IReadOnlyList<SubnetConflict> Among(IReadOnlyDictionary<string, AssignedNetwork> assigned) =>
+    public IReadOnlyList<SubnetConflict> GetConflicts(IReadOnlyDictionary<string, AssignedNetwork> assigned) =>
     [
         .. _refused.Where(r => assigned.GetValueOrDefault(r.Key)?.Subnet == r.Value)
             .OrderBy(r => r.Key, StringComparer.Ordinal)
@@ -29,11 +29,11 @@ internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfac
     public bool IsGivenUp(AssignedNetwork assigned, string subnet) =>
         assigned.Problem is null && _refused.GetValueOrDefault(assigned.Spec.Name) == subnet;
 
-    public SubnetUnavailableException Refuse(AssignedNetwork assigned, string subnet, Exception? cause)
+    public SubnetUnavailableException Reject(AssignedNetwork assigned, string subnet, Exception? cause)
     {
         var network = assigned.Spec.Name;
         _refused[network] = subnet;
-        return assigned.Problem is { } problem ? SubnetUnavailableException.NotGiven(network, problem) : SubnetUnavailableException.Taken(network, subnet, cause);
+        return assigned.Problem is { } problem ? SubnetUnavailableException.CreateNotAllocated(network, problem) : SubnetUnavailableException.CreateConflict(network, subnet, cause);
     }
 
     public void Accept(AssignedNetwork assigned) => _refused.TryRemove(assigned.Spec.Name, out _);
@@ -43,7 +43,7 @@ internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfac
     {
         try
         {
-            return interfaces().Any(range => NetworkSubnetCalculator.Overlap(range, subnet));
+            return interfaces().Any(range => NetworkSubnetCalculator.Overlaps(range, subnet));
         }
         catch (NetworkingException)
         {

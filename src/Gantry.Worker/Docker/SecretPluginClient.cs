@@ -17,7 +17,7 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
     public async Task<byte[]> GetAsync(string plugin, SecretProviderRequest request, CancellationToken ct)
     {
         var call = new EngineCallDescription($"get the secret '{request.SecretName}' from plug-in", plugin);
-        using var client = new HttpClient(EngineHttpClient.Handler(new EngineAddress(await SocketOfAsync(plugin, call, ct)), connections: 1))
+        using var client = new HttpClient(EngineHttpClient.CreateHandler(new EngineAddress(await FindSocketAsync(plugin, call, ct)), connections: 1))
         {
             Timeout = engine.Deadlines.Call,
             MaxResponseContentBufferSize = MostResponseBytes,
@@ -28,31 +28,31 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
             using var response = await client.PostAsync(new Uri("http://plugin/SecretProvider.GetSecret"), body, ct);
             return JsonSerializer.Deserialize(await response.Content.ReadAsByteArrayAsync(ct), DockerJsonContext.Default.SecretProviderResponse) switch
             {
-                { Err: { Length: > 0 } error } => throw EngineException.Refused(null, call, error),
+                { Err: { Length: > 0 } error } => throw EngineException.CreateRefused(null, call, error),
                 { Value: { Length: > 0 } value } when response.IsSuccessStatusCode => value,
-                _ => throw EngineException.Refused(null, call, $"it returned no value (status {(int)response.StatusCode})"),
+                _ => throw EngineException.CreateRefused(null, call, $"it returned no value (status {(int)response.StatusCode})"),
             };
         }
         catch (JsonException)
         {
             // Without the parser's message, which quotes the response.
-            throw EngineException.Refused(null, call, "its response is not that of a secret provider");
+            throw EngineException.CreateRefused(null, call, "its response is not that of a secret provider");
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
         {
             // Refused and not unreachable: the engine itself is well, and the task is retried by its restart policy.
-            throw EngineException.Refused(null, call, $"{e.Message.TrimEnd('.')}. Check that the plug-in runs, with 'docker plugin ls'");
+            throw EngineException.CreateRefused(null, call, $"{e.Message.TrimEnd('.')}. Check that the plug-in runs, with 'docker plugin ls'");
         }
     }
 
-    private async Task<string> SocketOfAsync(string plugin, EngineCallDescription call, CancellationToken ct)
+    private async Task<string> FindSocketAsync(string plugin, EngineCallDescription call, CancellationToken ct)
     {
         try
         {
-            return await engine.SendAsync(call, HttpMethod.Get, EngineApiPath.Of("plugins", plugin, "json"), body: null, DockerJsonContext.Default.PluginDetails, ct) switch
+            return await engine.SendAsync(call, HttpMethod.Get, EngineApiPath.FromSegments("plugins", plugin, "json"), body: null, DockerJsonContext.Default.PluginDetails, ct) switch
             {
-                { Config.Interface: var api } when api.Types?.Contains(Capability) is not true => throw EngineException.Refused(null, call, "it is not a secret provider. Correct `driver` of the secret"),
-                { Enabled: false } => throw EngineException.Refused(null, call, $"it is disabled on this node. Run 'docker plugin enable {plugin}' there"),
+                { Config.Interface: var api } when api.Types?.Contains(Capability) is not true => throw EngineException.CreateRefused(null, call, "it is not a secret provider. Correct `driver` of the secret"),
+                { Enabled: false } => throw EngineException.CreateRefused(null, call, $"it is disabled on this node. Run 'docker plugin enable {plugin}' there"),
                 var installed => $"{SocketFolder}/{installed.Id}/{installed.Config.Interface.Socket}",
             };
         }
@@ -62,7 +62,7 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
             var socket = $"{SocketFolder}/{plugin}.sock";
             return !plugin.Contains('/', StringComparison.Ordinal) && File.Exists(socket)
                 ? socket
-                : throw EngineException.Refused(null, call, $"it is not installed on this node. Run 'docker plugin install {plugin}' there, or correct `driver` of the secret");
+                : throw EngineException.CreateRefused(null, call, $"it is not installed on this node. Run 'docker plugin install {plugin}' there, or correct `driver` of the secret");
         }
     }
 }

@@ -12,7 +12,7 @@ internal sealed class SharedImagePull(Func<Action<string>, CancellationToken, Ta
 
     public bool IsAbandoned => _abandoned.IsCancellationRequested;
 
-    /// <summary>Call only under the owner's lock, as with <see cref="Leave"/>.</summary>
+    /// <summary>Call only under the owner's lock, as with <see cref="Unsubscribe"/>.</summary>
     public void Join(Action<string> progress)
     {
         lock (_listeners)
@@ -25,7 +25,7 @@ internal sealed class SharedImagePull(Func<Action<string>, CancellationToken, Ta
         _running ??= pull(Report, _abandoned.Token);
     }
 
-    public void Leave(Action<string> progress)
+    public void Unsubscribe(Action<string> progress)
     {
         lock (_listeners)
         {

@@ -33,7 +33,7 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
         }
         catch (Exception invalid) when (invalid is InvalidDataException or EndOfStreamException or FormatException or OverflowException or JsonException or InvalidOperationException or ArgumentException or NotSupportedException)
         {
-            throw EngineException.Refused(null, call, $"it is not an archive as 'docker save' writes them: {invalid.Message}");
+            throw EngineException.CreateRefused(null, call, $"it is not an archive as 'docker save' writes them: {invalid.Message}");
         }
 
         await archive.CopyToAsync(Stream.Null, cancellationToken);
@@ -49,15 +49,15 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
     private static async Task CopyAsync(TarEntry entry, Stream to, CancellationToken ct)
     {
         // Engines before 25 write a layer that an image has twice as a link.
-        if (entry.EntryType is TarEntryType.SymbolicLink && ContentPath().IsMatch(entry.Name) && entry.LinkName.StartsWith("../", StringComparison.Ordinal) && ContentPath().IsMatch(entry.LinkName[3..]))
-            await to.WriteAsync(Header(entry, 0), ct);
+        if (entry.EntryType is TarEntryType.SymbolicLink && ContentPathRegex().IsMatch(entry.Name) && entry.LinkName.StartsWith("../", StringComparison.Ordinal) && ContentPathRegex().IsMatch(entry.LinkName[3..]))
+            await to.WriteAsync(BuildHeader(entry, 0), ct);
         if (entry.EntryType is not (TarEntryType.RegularFile or TarEntryType.V7RegularFile) || entry.DataStream is not { } content)
             return;
         if (entry.Name is "manifest.json" or "index.json" && entry.Length <= LongestIndex)
             content = new MemoryStream(Encoding.UTF8.GetBytes(WithoutNames(await JsonNode.ParseAsync(content, cancellationToken: ct)).ToJsonString()));
-        else if (!ContentPath().IsMatch(entry.Name))
+        else if (!ContentPathRegex().IsMatch(entry.Name))
             return;
-        await to.WriteAsync(Header(entry, content.Length), ct);
+        await to.WriteAsync(BuildHeader(entry, content.Length), ct);
         await content.CopyToAsync(to, ct);
         await to.WriteAsync(new byte[-content.Length & (BlockBytes - 1)], ct);
     }
@@ -78,7 +78,7 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
     }
 
     // A ustar header with the size as GNU tar writes large ones. TarWriter cannot pass on a file from one stream to another unless it can seek.
-    private static byte[] Header(TarEntry entry, long size)
+    private static byte[] BuildHeader(TarEntry entry, long size)
     {
         var header = new byte[BlockBytes];
         Encoding.ASCII.GetBytes(entry.Name, header);
@@ -94,5 +94,5 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
     }
 
     [GeneratedRegex(@"\A(oci-layout|blobs/sha256/[0-9a-f]{64}|[0-9a-f]{64}(\.json|/layer\.tar))\z")]
-    private static partial Regex ContentPath();
+    private static partial Regex ContentPathRegex();
 }

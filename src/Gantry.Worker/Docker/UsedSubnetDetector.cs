@@ -9,12 +9,12 @@ internal static class UsedSubnetDetector
 {
     /// <summary>Ranges that the machine reaches through its own interfaces: its networks, and what a VPN routes to itself.</summary>
     /// <exception cref="NetworkingException">They cannot be read.</exception>
-    public static IReadOnlyList<string> OfInterfaces() => [.. LocalSubnet.ReadAll().Select(connected => $"{connected.Range}").Distinct()];
+    public static IReadOnlyList<string> GetInterfaceRanges() => [.. LocalSubnet.ReadAll().Select(connected => $"{connected.Range}").Distinct()];
 
-    public static IEnumerable<string> Ranges(this NetworkIpamConfig? addressing) =>
+    public static IEnumerable<string> GetRanges(this NetworkIpamConfig? addressing) =>
         (addressing?.Config ?? []).Select(c => c.Subnet).OfType<string>().Where(s => !NetworkSubnetCalculator.IsIpv6(s));
 
-    public static bool HasRange(this NetworkIpamConfig? addressing, string subnet) => addressing.Ranges().Contains(subnet);
+    public static bool HasRange(this NetworkIpamConfig? addressing, string subnet) => addressing.GetRanges().Contains(subnet);
 }
 
 /// <summary>The networks of this node, from the engine's list.</summary>

@@ -26,7 +26,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     /// <summary>An ingress that takes no configuration for so long is broken, and must not hold up every update in the cluster.</summary>
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(5);
 
-    private static readonly string Program = IngressStatus.ProgramOf(Environment.ProcessPath ?? "");
+    private static readonly string Program = IngressStatus.GetProgramIdentity(Environment.ProcessPath ?? "");
 
     private readonly SemaphoreSlim _changed = new(0);
     private readonly IngressControlClient _control = new(folder);
@@ -48,7 +48,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     /// <summary>The traffic that the ingress has served since its process started.</summary>
     public IReadOnlyList<ServiceIngressTraffic> Traffic { get; private set; } = [];
 
-    /// <summary>Completes when <see cref="AppliedOf"/> may have grown.</summary>
+    /// <summary>Completes when <see cref="GetAppliedVersion"/> may have grown.</summary>
     public Task AppliedChange => _applied.Next;
 
     /// <param name="version">The version of the assignments that contained the configuration.</param>
@@ -65,7 +65,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     }
 
     /// <returns>The newest version of the assignments, up to the given one, whose routes the ingress has too.</returns>
-    public long AppliedOf(long version)
+    public long GetAppliedVersion(long version)
     {
         lock (_lock)
             return _pending is var (first, since) && time.GetElapsedTime(since) < LongestDelay ? Math.Min(version, first - 1) : version;
@@ -141,14 +141,14 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
             return IsEnded();
         }
 
-        var httpsPort = PublisherOf(settings.Https, wanted) is null ? settings.Https?.Port ?? 0 : 0;
+        var httpsPort = FindPublisher(settings.Https, wanted) is null ? settings.Https?.Port ?? 0 : 0;
         var (config, missing) = await secrets.CompleteAsync(wanted with { HttpsPort = httpsPort, TrustedProxies = settings.TrustedProxies, Limits = settings.Limits }, ct);
         if (missing is not null && missing != _missing)
             LogMissing(missing);
         _missing = missing;
         Yield(wanted);
         var isRunning = await IsRunningAsync(JsonWithoutDefaults.WriteBytes(config), ct);
-        Problem = await ProblemAsync(wanted, ct);
+        Problem = await FindProblemAsync(wanted, ct);
         return isRunning;
     }
 
@@ -156,12 +156,12 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     private void Yield(IngressConfig wanted)
     {
         Directory.CreateDirectory(folder.Path, OwnerOnly);
-        var ports = string.Join('\n', new[] { settings.Http, settings.Https }.Where(a => PublisherOf(a, wanted) is not null).Select(a => a!.Port));
+        var ports = string.Join('\n', new[] { settings.Http, settings.Https }.Where(a => FindPublisher(a, wanted) is not null).Select(a => a!.Port));
         if (!File.Exists(folder.Yielded) || File.ReadAllText(folder.Yielded) != ports)
             File.WriteAllText(folder.Yielded, ports);
     }
 
-    private static string? PublisherOf(IPEndPoint? address, IngressConfig wanted) => wanted.PublishedPorts.FirstOrDefault(p => p.Port == address?.Port)?.Service;
+    private static string? FindPublisher(IPEndPoint? address, IngressConfig wanted) => wanted.PublishedPorts.FirstOrDefault(p => p.Port == address?.Port)?.Service;
 
     /// <returns>Whether it runs this program with this configuration.</returns>
     private async Task<bool> IsRunningAsync(byte[] wanted, CancellationToken ct)
@@ -181,7 +181,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
             return false;
         }
 
-        if (status.Config != (_sentHash = IngressStatus.HashOf(wanted)))
+        if (status.Config != (_sentHash = IngressStatus.ComputeHash(wanted)))
             status = await _control.TryApplyAsync(wanted, ct) ?? status;
         Traffic = status.Traffic;
         if (status.Program != Program && folder.Keeper is { } keeper && _told != keeper)
@@ -189,7 +189,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
             // Once per supervisor process: if the new binary fails to start, the old one keeps running.
             _told = keeper;
             LogReplaced();
-            IngressRuntimeFolder.Link(folder.Program, Environment.ProcessPath ?? "");
+            IngressRuntimeFolder.ReplaceLink(folder.Program, Environment.ProcessPath ?? "");
             _ = Signal(keeper, Hangup);
         }
 
@@ -217,7 +217,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     {
         // The previous supervisor process removed the folder.
         Directory.CreateDirectory(folder.Path, OwnerOnly);
-        IngressRuntimeFolder.Link(folder.Program, Environment.ProcessPath ?? "");
+        IngressRuntimeFolder.ReplaceLink(folder.Program, Environment.ProcessPath ?? "");
         File.WriteAllText(folder.Addresses, $"{settings}");
         List<string> arguments = ["ingress", "keep", "--folder", folder.Path, "--owner", owner];
         foreach (var (option, address) in settings.Options)
@@ -241,15 +241,15 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         return false;
     }
 
-    private async Task<string?> ProblemAsync(IngressConfig wanted, CancellationToken ct)
+    private async Task<string?> FindProblemAsync(IngressConfig wanted, CancellationToken ct)
     {
         var unavailable = File.Exists(folder.Unavailable) ? (await File.ReadAllLinesAsync(folder.Unavailable, ct)).Select(IPEndPoint.Parse).ToList() : [];
         if (unavailable.Count == 0)
             return null;
         var listening = await ListeningPorts.ReadAsync(ct);
-        var problem = string.Join(' ', unavailable.Select(address => PublisherOf(address, wanted) is { } service
+        var problem = string.Join(' ', unavailable.Select(address => FindPublisher(address, wanted) is { } service
             ? $"Port {address.Port} is published by service {service}, so the ingress does not use it."
-            : $"The ingress cannot listen on {address}: it is in use by {listening.HolderOf(address.Address, address.Port, PortProtocol.Tcp, []) ?? "another process"}."));
+            : $"The ingress cannot listen on {address}: it is in use by {listening.FindHolder(address.Address, address.Port, PortProtocol.Tcp, []) ?? "another process"}."));
         if (problem != Problem)
             LogUnavailable(problem);
         return problem;

@@ -19,13 +19,13 @@ internal sealed class IngressSecretResolver(Func<SecretKind, string, int, Cancel
         _known = [];
         var certificates = new List<IngressCertificate>();
         foreach (var certificate in config.Certificates)
-            certificates.Add(certificate with { Pem = await TextOf(SecretKind.Certificate, certificate.Name, certificate.Version, certificate.Fingerprint) });
+            certificates.Add(certificate with { Pem = await ResolveValue(SecretKind.Certificate, certificate.Name, certificate.Version, certificate.Fingerprint) });
         var passwords = new List<IngressBasicAuthSecret>();
         foreach (var secret in config.Passwords)
-            passwords.Add(secret with { Text = await TextOf(SecretKind.Secret, secret.Secret, secret.Version, secret.Fingerprint) });
+            passwords.Add(secret with { Text = await ResolveValue(SecretKind.Secret, secret.Secret, secret.Version, secret.Fingerprint) });
         return (config with { Certificates = certificates, Passwords = passwords }, missing);
 
-        async Task<string?> TextOf(SecretKind kind, string name, int version, string? fingerprint)
+        async Task<string?> ResolveValue(SecretKind kind, string name, int version, string? fingerprint)
         {
             if (!before.TryGetValue((kind, name, version, fingerprint), out var text))
             {
@@ -36,7 +36,7 @@ internal sealed class IngressSecretResolver(Func<SecretKind, string, int, Cancel
                 catch (Exception failure) when (failure is not OperationCanceledException || !ct.IsCancellationRequested)
                 {
                     // The manager is unreachable, its secrets are locked, or there is a newer version by now.
-                    missing = $"Could not get the {SecretKindNames.Of(kind)} {name}: {failure.Message}";
+                    missing = $"Could not get the {SecretKindNames.Format(kind)} {name}: {failure.Message}";
                 }
             }
 

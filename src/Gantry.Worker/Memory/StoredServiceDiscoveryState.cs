@@ -29,18 +29,18 @@ internal sealed record StoredServiceDiscoveryState(
             if (new[] { network.Subnet, network.Ipv6Subnet }.FirstOrDefault(s => s is not null && !IPNetwork.TryParse(s, out _)) is { } subnet)
                 throw new FormatException($"'{subnet}' is not a valid subnet of network {network.Spec.Name}.");
             if (network.Gateway is { } gateway)
-                Address(gateway);
+                ParseAddress(gateway);
             foreach (var replica in (network.Services ?? []).SelectMany(s => s.Replicas.Concat(s.Ipv6Replicas ?? []).Concat(s.Hostnames ?? [])))
-                Address(replica.Address);
+                ParseAddress(replica.Address);
         }
 
-        return new ServiceDiscoveryState(Networks, Routes, [.. Clients.Select(a => new DnsClientContainer([.. a.Addresses.Select(Address)], a.Networks) { Stack = a.Stack, Service = a.Service, Servers = [.. (a.Servers ?? []).Select(Server)] })]) { Mesh = Mesh };
+        return new ServiceDiscoveryState(Networks, Routes, [.. Clients.Select(a => new DnsClientContainer([.. a.Addresses.Select(ParseAddress)], a.Networks) { Stack = a.Stack, Service = a.Service, Servers = [.. (a.Servers ?? []).Select(ParseServer)] })]) { Mesh = Mesh };
     }
 
-    private static IPEndPoint Server(string text) =>
+    private static IPEndPoint ParseServer(string text) =>
         IPEndPoint.TryParse(text, out var server) ? server : throw new FormatException($"'{text}' is not a valid server address.");
 
-    private static IPAddress Address(string text) =>
+    private static IPAddress ParseAddress(string text) =>
         IPAddress.TryParse(text, out var address) ? address : throw new FormatException($"'{text}' is not a valid IP address.");
 }
 

@@ -15,13 +15,13 @@ internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger
         new(Path.Combine(folder, "images.json"), WorkerStateJsonContext.Default.IReadOnlyListPulledImage, time, log);
 
     /// <summary>Null if nothing is stored.</summary>
-    public ServiceDiscoveryState? Routes() => _routes.Load(remembered => remembered.ToKnown());
+    public ServiceDiscoveryState? LoadRoutes() => _routes.Load(remembered => remembered.ToKnown());
 
-    public IReadOnlyList<PulledImage> Images() => _images.Load(images => images) ?? [];
+    public IReadOnlyList<PulledImage> LoadImages() => _images.Load(images => images) ?? [];
 
-    public void Remember(ServiceDiscoveryState known) => _routes.Put(StoredServiceDiscoveryState.From(known));
+    public void Save(ServiceDiscoveryState known) => _routes.Put(StoredServiceDiscoveryState.From(known));
 
-    public void Remember(IReadOnlyList<PulledImage> images) => _images.Put(images);
+    public void Save(IReadOnlyList<PulledImage> images) => _images.Put(images);
 
     public override async Task StopAsync(CancellationToken cancellationToken)
     {

@@ -38,7 +38,7 @@ internal static class ConntrackMessageCodec
     private const byte TimeWait = 7;
     private const byte Close = 8;
 
-    public static byte[] DumpAll() => Message(Get, Request | Dump, AnyFamily, []);
+    public static byte[] DumpAll() => BuildMessage(Get, Request | Dump, AnyFamily, []);
 
     public static byte[] Forget(NetworkFlow flow)
     {
@@ -46,7 +46,7 @@ internal static class ConntrackMessageCodec
         MemoryMarshal.Write(attribute, (ushort)attribute.Length);
         MemoryMarshal.Write(attribute.AsSpan(2), (ushort)(TupleReply | Nested));
         flow.Reply.CopyTo(attribute, 4);
-        return Message(Delete, Request | Acknowledge, flow.Destination.Address.IsIpv6() ? Ipv6 : Ipv4, attribute);
+        return BuildMessage(Delete, Request | Acknowledge, flow.Destination.Address.IsIpv6() ? Ipv6 : Ipv4, attribute);
     }
 
     /// <returns>Null if the entry is not TCP or UDP over IP.</returns>
@@ -62,13 +62,13 @@ internal static class ConntrackMessageCodec
 
         // CTA_PROTOINFO is 4, CTA_PROTOINFO_TCP in it 1, and CTA_PROTOINFO_TCP_STATE in that 1.
         var state = Find(Find(Find(attributes, 4), 1), 1);
-        if (ProtocolOf(original) is not { } protocol || ProtocolOf(reply) != protocol)
+        if (ReadProtocol(original) is not { } protocol || ReadProtocol(reply) != protocol)
             return null;
         var isIpv6 = message[HeaderBytes] == Ipv6;
         return new NetworkFlow(
             protocol,
-            End(original, addressAttribute: isIpv6 ? (ushort)4 : (ushort)2, portAttribute: 3),
-            End(reply, addressAttribute: isIpv6 ? (ushort)3 : (ushort)1, portAttribute: 2),
+            ReadEndpoint(original, addressAttribute: isIpv6 ? (ushort)4 : (ushort)2, portAttribute: 3),
+            ReadEndpoint(reply, addressAttribute: isIpv6 ? (ushort)3 : (ushort)1, portAttribute: 2),
             mark.Length >= 4 ? BinaryPrimitives.ReadUInt32BigEndian(mark) : 0,
             reply.ToArray())
         {
@@ -78,7 +78,7 @@ internal static class ConntrackMessageCodec
     }
 
     // CTA_TUPLE_PROTO is 2, CTA_PROTO_NUM in it 1.
-    private static PortProtocol? ProtocolOf(ReadOnlySpan<byte> tuple) => Find(Find(tuple, 2), 1) switch
+    private static PortProtocol? ReadProtocol(ReadOnlySpan<byte> tuple) => Find(Find(tuple, 2), 1) switch
     {
         [Tcp, ..] => PortProtocol.Tcp,
         [Udp, ..] => PortProtocol.Udp,
@@ -86,7 +86,7 @@ internal static class ConntrackMessageCodec
     };
 
     // CTA_TUPLE_IP is 1, with source 1 and destination 2, in IPv6 3 and 4; CTA_TUPLE_PROTO is 2, with source port 2, destination port 3.
-    private static IPEndPoint End(ReadOnlySpan<byte> tuple, ushort addressAttribute, ushort portAttribute) => new(
+    private static IPEndPoint ReadEndpoint(ReadOnlySpan<byte> tuple, ushort addressAttribute, ushort portAttribute) => new(
         new IPAddress(Find(Find(tuple, 1), addressAttribute)),
         BinaryPrimitives.ReadUInt16BigEndian(Find(Find(tuple, 2), portAttribute)));
 
@@ -106,7 +106,7 @@ internal static class ConntrackMessageCodec
         return [];
     }
 
-    private static byte[] Message(ushort type, ushort flags, byte family, ReadOnlySpan<byte> attributes)
+    private static byte[] BuildMessage(ushort type, ushort flags, byte family, ReadOnlySpan<byte> attributes)
     {
         var message = new byte[HeaderBytes + FamilyBytes + attributes.Length];
         MemoryMarshal.Write(message, (uint)message.Length);

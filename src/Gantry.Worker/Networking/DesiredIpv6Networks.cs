@@ -14,20 +14,20 @@ namespace Gantry.Worker.Networking;
 /// <param name="Mesh">Null when no other node can be reached.</param>
 internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, AppliedMeshConfig? Mesh)
 {
-    /// <summary>The first 96 bits of <see cref="NextHopOf"/>.</summary>
+    /// <summary>The first 96 bits of <see cref="GetNextHop"/>.</summary>
     public static readonly IPNetwork NextHops = IPNetwork.Parse("fe80::6761:0:0/96");
 
     private const string NeighbourDiscovery = "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept";
 
-    public static DesiredIpv6Networks Of(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
+    public static DesiredIpv6Networks Build(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
     {
         var open = networks.Where(n => n is { Ipv6Subnet: not null, Spec.Internal: false }).Select(n => n.Spec.Name).ToList();
         List<Ipv6Network> all =
         [
             .. from network in networks
-               let reachable = ReachableReplicaAddresses.OnIpv6(network, clients, mesh)
+               let reachable = ReachableReplicaAddresses.CreateForIpv6(network, clients, mesh)
                where reachable is not null && network.Subnet is not null
-               select new Ipv6Network(reachable.Subnet, IPNetwork.Parse(network.Subnet ?? ""), [.. reachable.VirtualAddressesOn(network)])
+               select new Ipv6Network(reachable.Subnet, IPNetwork.Parse(network.Subnet ?? ""), [.. reachable.GetVirtualAddresses(network)])
                {
                    Remote =
                    [
@@ -46,34 +46,34 @@ internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, Appli
     /// <summary>Without WireGuard, an IPv6 route needs an IPv6 address of the other node, which its local network may not have.</summary>
     /// <param name="range">The node's part of the address pool.</param>
     /// <returns>A link-local address.</returns>
-    public static IPAddress NextHopOf(IPNetwork range) => new([.. NextHops.BaseAddress.GetAddressBytes()[..12], .. range.BaseAddress.GetAddressBytes()]);
+    public static IPAddress GetNextHop(IPNetwork range) => new([.. NextHops.BaseAddress.GetAddressBytes()[..12], .. range.BaseAddress.GetAddressBytes()]);
 
     /// <summary>The routes to other nodes, as <c>ip route</c> prints and reads them.</summary>
-    public IEnumerable<string> Routes() =>
+    public IEnumerable<string> GetRoutes() =>
         from network in All
         from remote in network.Remote
-        let via = Mesh is { Plan.IsEncrypted: false } ? $" via {NextHopOf(IPNetwork.Parse(remote.Node.Range))}" : ""
-        select $"{(remote.Block.HostBits() == 0 ? $"{remote.Block.BaseAddress}" : $"{remote.Block}")}{via} dev {Mesh?.Interface}";
+        let via = Mesh is { Plan.IsEncrypted: false } ? $" via {GetNextHop(IPNetwork.Parse(remote.Node.Range))}" : ""
+        select $"{(remote.Block.GetHostBits() == 0 ? $"{remote.Block.BaseAddress}" : $"{remote.Block}")}{via} dev {Mesh?.Interface}";
 
     /// <summary>Whether a flow to a virtual address goes to a container of these networks that a new flow would not go to.</summary>
     public bool IsStale(IPAddress destination, IPAddress answering) =>
         All.Any(n => n.Subnet.Contains(destination) && !n.Virtual.Any(v => v.Address.Equals(destination) && v.Backends.Contains(answering)));
 
     /// <summary>The nftables script that replaces the table, in one transaction. The priorities are those of <see cref="NftablesScriptBuilder"/>.</summary>
-    public string Script(string table) => $$"""
+    public string BuildScript(string table) => $$"""
         add table ip6 {{table}}
         delete table ip6 {{table}}
         table ip6 {{table}} {
           chain spoof {
             type filter hook prerouting priority -150; policy accept;
-            {{Lines(All.Select(n => $"ip6 saddr {n.Subnet} ct direction original fib saddr . iif oif missing drop"))}}
+            {{JoinLines(All.Select(n => $"ip6 saddr {n.Subnet} ct direction original fib saddr . iif oif missing drop"))}}
           }
           chain prerouting {
             type nat hook prerouting priority -110; policy accept;
-            {{Lines(All.SelectMany(n => n.Translations()))}}
+            {{JoinLines(All.SelectMany(n => n.BuildTranslationRules()))}}
           }
           chain closed {
-            {{Lines(All.SelectMany(n => n.Closing()))}}
+            {{JoinLines(All.SelectMany(n => n.BuildIsolationRules()))}}
           }
           chain input {
             type filter hook input priority -15; policy accept;
@@ -87,15 +87,15 @@ internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, Appli
             ct state related accept
             ct direction reply accept
             jump closed
-            {{Lines(All.SelectMany(n => n.Admission()))}}
+            {{JoinLines(All.SelectMany(n => n.BuildAdmissionRules()))}}
           }
           chain postrouting {
             type nat hook postrouting priority 90; policy accept;
-            {{Lines(All.SelectMany(n => n.Sources()))}}
+            {{JoinLines(All.SelectMany(n => n.BuildSourceNatRules()))}}
           }
         }
 
         """;
 
-    private static string Lines(IEnumerable<string> rules) => string.Join("\n    ", rules);
+    private static string JoinLines(IEnumerable<string> rules) => string.Join("\n    ", rules);
 }

@@ -33,19 +33,19 @@ internal sealed record BridgeSubnet(IPNetwork Subnet, bool IsIsolated, bool IsMa
 {
     private const string Option = "com.docker.network.bridge.";
 
-    public static IReadOnlyList<BridgeSubnet> Of(IReadOnlyList<AssignedNetwork> networks) =>
+    public static IReadOnlyList<BridgeSubnet> FromNetworks(IReadOnlyList<AssignedNetwork> networks) =>
     [
         .. from network in networks
            where network is { Spec.SpansNodes: true, Subnet: not null }
            let isOff = network.Spec.Options.GetValueOrDefault($"{Option}enable_ip_masquerade")?.ToUpperInvariant() is "FALSE" or "F" or "0"
-           select new BridgeSubnet(IPNetwork.Parse(network.Subnet ?? ""), IsIsolated: !IsOpen(network.Spec, "ipv4"), IsMasqueraded: GatewayMode(network.Spec, "ipv4") != "routed" && !isOff),
+           select new BridgeSubnet(IPNetwork.Parse(network.Subnet ?? ""), IsIsolated: !IsOpen(network.Spec, "ipv4"), IsMasqueraded: GetGatewayMode(network.Spec, "ipv4") != "routed" && !isOff),
     ];
 
     /// <summary>Whether the file asks the engine to let others call the containers by their addresses.</summary>
     /// <param name="family"><c>ipv4</c> or <c>ipv6</c>.</param>
-    public static bool IsOpen(NetworkSpec network, string family) => GatewayMode(network, family) is "routed" or "nat-unprotected";
+    public static bool IsOpen(NetworkSpec network, string family) => GetGatewayMode(network, family) is "routed" or "nat-unprotected";
 
-    private static string? GatewayMode(NetworkSpec network, string family) => network.Options.GetValueOrDefault($"{Option}gateway_mode_{family}");
+    private static string? GetGatewayMode(NetworkSpec network, string family) => network.Options.GetValueOrDefault($"{Option}gateway_mode_{family}");
 }
 
 /// <summary>A published port of this node and its backends.</summary>

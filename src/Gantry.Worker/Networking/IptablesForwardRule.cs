@@ -56,7 +56,7 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
     /// Position for the rule, counted from 1: after the rules with which an administrator blocks traffic, before the
     /// engine's RETURN at the end. Pure.
     /// </summary>
-    public static int Place(IReadOnlyList<string> rules)
+    public static int FindInsertPosition(IReadOnlyList<string> rules)
     {
         var position = 1;
         foreach (var rule in rules)
@@ -75,10 +75,10 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
     private async Task<bool> EnsureInAsync(string chain, IReadOnlyList<string> rules, CancellationToken ct)
     {
         var others = rules.Where(rule => !IsOurs(rule)).ToList();
-        var place = chain == EngineChain ? Place(others) : 1;
+        var place = chain == EngineChain ? FindInsertPosition(others) : 1;
 
         // Any position before the RETURN works; moving the rule whenever somebody adds one beside it would never end.
-        if (Positions(rules) is [var only] && only <= place)
+        if (FindPositions(rules) is [var only] && only <= place)
             return false;
 
         await RemoveFromAsync(rules, ct);
@@ -91,25 +91,25 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
     private async Task RemoveFromAsync(IReadOnlyList<string> rules, CancellationToken ct)
     {
         foreach (var rule in rules.Where(IsOurs))
-            await RunAsync(["-D", .. WordsOf(rule).Skip(1)], ct);
+            await RunAsync(["-D", .. SplitArguments(rule).Skip(1)], ct);
     }
 
     /// <summary>Splits a listed rule into arguments; quoted text is one argument. Pure.</summary>
-    public static IReadOnlyList<string> WordsOf(string rule) =>
-        [.. Word().Matches(rule).Select(word => word.Value.Trim('"'))];
+    public static IReadOnlyList<string> SplitArguments(string rule) =>
+        [.. WordRegex().Matches(rule).Select(word => word.Value.Trim('"'))];
 
-    private List<int> Positions(IReadOnlyList<string> rules) =>
+    private List<int> FindPositions(IReadOnlyList<string> rules) =>
         [.. Enumerable.Range(1, rules.Count).Where(position => IsOurs(rules[position - 1]))];
 
     private bool IsOurs(string rule)
     {
-        var words = WordsOf(rule).ToList();
+        var words = SplitArguments(rule).ToList();
         var at = words.IndexOf("--comment");
         return at >= 0 && at + 1 < words.Count && words[at + 1] == comment;
     }
 
     [GeneratedRegex("\"[^\"]*\"|[^ ]+")]
-    private static partial Regex Word();
+    private static partial Regex WordRegex();
 
     private async Task<(string Chain, IReadOnlyList<string> Rules)?> TryListAsync(
         string chain, CancellationToken ct)

@@ -21,13 +21,13 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
     public bool IsRouted { get; init; }
 
     /// <summary>The addresses that containers look for on their bridge, and that only the node can answer for.</summary>
-    public IEnumerable<IPAddress> Proxied() => Remote.SelectMany(r => r.Block.Split(hostBits: 0)).Select(one => one.BaseAddress).Concat(Virtual.Select(v => v.Address));
+    public IEnumerable<IPAddress> GetProxiedAddresses() => Remote.SelectMany(r => r.Block.Split(hostBits: 0)).Select(one => one.BaseAddress).Concat(Virtual.Select(v => v.Address));
 
-    public IEnumerable<string> Translations() =>
+    public IEnumerable<string> BuildTranslationRules() =>
         Virtual.SelectMany(v => v.Translations, (v, translation) => $"ip6 daddr {v.Address} ip6 saddr {Subnet} {NftablesScriptBuilder.SetVirtualMark} {translation}");
 
     // Dropped, not rejected: a container's address is known only once it runs, and its first packet is sent again.
-    public IEnumerable<string> Closing()
+    public IEnumerable<string> BuildIsolationRules()
     {
         if (Exits is null)
             yield break;
@@ -36,7 +36,7 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
         yield return $"ip6 saddr {Subnet} ip6 daddr != {{ {Subnet}, ff02::/16 }} ct direction original drop";
     }
 
-    public IEnumerable<string> Admission()
+    public IEnumerable<string> BuildAdmissionRules()
     {
         // Still addressed to a service: it has no replica.
         if (Virtual.Count > 0)
@@ -50,7 +50,7 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
 
     // Between nodes containers keep their addresses, which the engine would replace. A replica on the caller's own
     // bridge would bypass the translation in its reply.
-    public IEnumerable<string> Sources()
+    public IEnumerable<string> BuildSourceNatRules()
     {
         if (Remote.Count > 0)
             yield return $"ip6 saddr {Subnet} ip6 daddr {{ {string.Join(", ", Remote.Select(r => r.Block))} }} snat to ip6 saddr";

@@ -14,7 +14,7 @@ internal sealed class Ipv6NetworkReconciler(string table)
     private readonly IptablesForwardRule _forward = new(table, "ip6tables");
 
     /// <summary>Distinguishes our routes and our address from those of others: IPv6 has no labels.</summary>
-    private readonly string _metric = $"{2000 + (StableHash.Of(table) % 1_000_000)}";
+    private readonly string _metric = $"{2000 + (StableHash.Compute(table) % 1_000_000)}";
 
     private string? _script;
     private string? _listing;
@@ -38,9 +38,9 @@ internal sealed class Ipv6NetworkReconciler(string table)
 
         // Apply the rules first: they protect the destinations of the routes.
         _isRemoved = false;
-        var isRepaired = await ApplyRulesAsync(wanted.Script(table), isCompared, ct);
+        var isRepaired = await ApplyRulesAsync(wanted.BuildScript(table), isCompared, ct);
         ForgetStaleFlows(wanted);
-        var neighbourhood = Neighbourhood.Of(wanted);
+        var neighbourhood = Neighbourhood.FromNetworks(wanted);
         var isSame = _applied?.IsSameAs(neighbourhood) == true;
         if (isSame && !isCompared)
             return isRepaired;
@@ -90,7 +90,7 @@ internal sealed class Ipv6NetworkReconciler(string table)
     private async Task<bool> ApplyAsync(Neighbourhood wanted, CancellationToken ct)
     {
         foreach (var bridge in wanted.Bridges)
-            await LocalBridges.AnswerForOthersOverIpv6Async(bridge, ct);
+            await LocalBridges.EnableProxyNdpAsync(bridge, ct);
 
         // "fd00::20/123 via fe80::1 dev eth0 pref medium", "fd00::21 dev br-0a proxy", "2: eth0 inet6 fe80::1/128 metric 2001 scope link"
         var routes = (await ReadAsync(["route", "show", "metric", _metric], ct)).Select(words => string.Join(' ', words[..(Array.IndexOf(words, "dev") + 2)]));
@@ -98,16 +98,16 @@ internal sealed class Ipv6NetworkReconciler(string table)
         var addresses = (await ReadAsync(["address", "show", "to", $"{DesiredIpv6Networks.NextHops}"], ct)).Where(words => words.Contains(_metric)).Select(words => $"{words[3]} dev {words[1]}");
         List<string> commands =
         [
-            .. Difference(addresses, wanted.Addresses, (verb, a) => $"address {verb} {a} metric {_metric} nodad noprefixroute"),
-            .. Difference(routes, wanted.Routes, (verb, r) => $"route {verb} {r} metric {_metric}"),
-            .. Difference(proxies, wanted.Proxies, (verb, p) => $"neighbour {verb} proxy {p}"),
+            .. BuildDiffCommands(addresses, wanted.Addresses, (verb, a) => $"address {verb} {a} metric {_metric} nodad noprefixroute"),
+            .. BuildDiffCommands(routes, wanted.Routes, (verb, r) => $"route {verb} {r} metric {_metric}"),
+            .. BuildDiffCommands(proxies, wanted.Proxies, (verb, p) => $"neighbour {verb} proxy {p}"),
         ];
         if (commands.Count > 0)
             await MeshInterface.RunAsync(["-6", "-force", "-batch", "-"], ct, string.Join('\n', commands) + '\n');
         return commands.Count > 0;
     }
 
-    private static IEnumerable<string> Difference(IEnumerable<string> found, HashSet<string> wanted, Func<string, string, string> command)
+    private static IEnumerable<string> BuildDiffCommands(IEnumerable<string> found, HashSet<string> wanted, Func<string, string, string> command)
     {
         var have = found.ToHashSet();
         return [.. have.Except(wanted).Select(one => command("delete", one)), .. wanted.Except(have).Select(one => command("replace", one))];
@@ -121,14 +121,14 @@ internal sealed class Ipv6NetworkReconciler(string table)
     /// <summary>How packets find their next hop, each entry in the syntax of the command <c>ip</c>.</summary>
     private sealed record Neighbourhood(HashSet<string> Bridges, HashSet<string> Addresses, HashSet<string> Routes, HashSet<string> Proxies)
     {
-        public static Neighbourhood Of(DesiredIpv6Networks wanted)
+        public static Neighbourhood FromNetworks(DesiredIpv6Networks wanted)
         {
             var bridges = LocalSubnet.ReadAll().Join(wanted.All, c => c.Range, n => n.Ipv4Subnet, (c, n) => (Name: c.Interface, Network: n)).Where(b => b.Name != wanted.Mesh?.Interface).ToList();
             return new Neighbourhood(
                 [.. bridges.Select(b => b.Name)],
-                wanted.Mesh is { Plan.IsEncrypted: false } mesh ? [$"{new IPNetwork(DesiredIpv6Networks.NextHopOf(mesh.Plan.Own), 128)} dev {mesh.Interface}"] : [],
-                [.. wanted.Routes()],
-                [.. bridges.SelectMany(b => b.Network.Proxied().Select(address => $"{address} dev {b.Name}"))]);
+                wanted.Mesh is { Plan.IsEncrypted: false } mesh ? [$"{new IPNetwork(DesiredIpv6Networks.GetNextHop(mesh.Plan.Own), 128)} dev {mesh.Interface}"] : [],
+                [.. wanted.GetRoutes()],
+                [.. bridges.SelectMany(b => b.Network.GetProxiedAddresses().Select(address => $"{address} dev {b.Name}"))]);
         }
 
         public bool IsSameAs(Neighbourhood other) => Bridges.SetEquals(other.Bridges) && Addresses.SetEquals(other.Addresses) && Routes.SetEquals(other.Routes) && Proxies.SetEquals(other.Proxies);

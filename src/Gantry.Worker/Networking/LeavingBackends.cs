@@ -25,7 +25,7 @@ internal sealed class LeavingBackends(TimeProvider time)
     /// <param name="rules">The rules currently in the kernel.</param>
     public void Follow(DesiredNftablesRuleset rules, AppliedMeshConfig? mesh)
     {
-        HashSet<IPAddress> remote = mesh is null ? [] : [.. rules.Backends.Where(mesh.Reaches)];
+        HashSet<IPAddress> remote = mesh is null ? [] : [.. rules.Backends.Where(mesh.CanReach)];
         if (_left.Count == 0)
             _since = time.GetTimestamp();
         _left.UnionWith(_current);

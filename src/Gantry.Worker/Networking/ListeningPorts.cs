@@ -46,12 +46,12 @@ internal sealed class ListeningPorts
     /// <param name="hostIp">Null for every address; then any listener on the port conflicts, as for bind(2).</param>
     /// <param name="except">Listeners to ignore, such as <c>DnsServer.Bound</c>.</param>
     /// <returns>The process that uses the port, as part of a sentence (<c>process nginx (pid 812) on 0.0.0.0:80</c>), or null.</returns>
-    public string? HolderOf(
+    public string? FindHolder(
         IPAddress? hostIp, int port, PortProtocol protocol, IReadOnlyCollection<IPEndPoint> except)
     {
         var holder = _listeners.FirstOrDefault(l => l.Protocol == protocol && l.EndPoint.Port == port
             && Overlaps(hostIp, l.EndPoint.Address) && !except.Contains(l.EndPoint));
-        return holder is null ? null : $"{OwnerOf(holder.Inode)} on {holder.EndPoint}";
+        return holder is null ? null : $"{FindOwner(holder.Inode)} on {holder.EndPoint}";
     }
 
     // "::" usually accepts IPv4 too; /proc does not say whether it does. Other IPv6 addresses never do.
@@ -89,7 +89,7 @@ internal sealed class ListeningPorts
         return new IPEndPoint(ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip, number);
     }
 
-    private string OwnerOf(string inode)
+    private string FindOwner(string inode)
     {
         var wanted = $"socket:[{inode}]";
         foreach (var process in Directory.EnumerateDirectories(_proc).Where(d => int.TryParse(Path.GetFileName(d), out _)))

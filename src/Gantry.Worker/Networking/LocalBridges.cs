@@ -11,16 +11,16 @@ internal static class LocalBridges
     private const string Interfaces = "/sys/class/net";
 
     /// <returns>Nothing for subnets whose bridge does not exist (yet).</returns>
-    public static IReadOnlyList<LocalSubnet> In(IReadOnlyList<IPNetwork> subnets) =>
+    public static IReadOnlyList<LocalSubnet> FindInSubnets(IReadOnlyList<IPNetwork> subnets) =>
         [.. LocalSubnet.ReadAll().Where(c => subnets.Any(s => s.Contains(c.Range.BaseAddress)))];
 
     /// <returns>This host's address in a range; null if it has none.</returns>
-    public static IPAddress? AddressIn(IPNetwork range) =>
-        HostInterfaces.Select(AddressesOf).SelectMany(addresses => addresses).FirstOrDefault(range.Contains);
+    public static IPAddress? FindHostAddress(IPNetwork range) =>
+        HostInterfaces.Select(GetAddresses).SelectMany(addresses => addresses).FirstOrDefault(range.Contains);
 
     /// <summary>Whether an address belongs to this host.</summary>
     public static bool IsLocal(IPAddress address) => IPAddress.IsLoopback(address)
-        || HostInterfaces.Select(AddressesOf).Any(addresses => addresses.Contains(address));
+        || HostInterfaces.Select(GetAddresses).Any(addresses => addresses.Contains(address));
 
     /// <summary>
     /// Sets whether the host may send packets from 127.0.0.1 over this bridge, which published ports need to answer on
@@ -37,7 +37,7 @@ internal static class LocalBridges
     /// Enables proxy ARP on a bridge, so that the host answers for addresses of the subnet that it routes elsewhere.
     /// Removes the kernel's default delay of up to 0.8 s. Does nothing if the bridge no longer exists.
     /// </summary>
-    public static async Task AnswerForOthersAsync(string bridge, CancellationToken ct)
+    public static async Task EnableProxyArpAsync(string bridge, CancellationToken ct)
     {
         const string Consequence = "Without this setting, containers cannot reach containers of the same network on other nodes.";
         await SetAsync(Path.Combine(Neighbours, bridge, "proxy_delay"), on: false, Consequence, ct);
@@ -45,7 +45,7 @@ internal static class LocalBridges
     }
 
     /// <summary>The same for IPv6, where the host answers only for addresses that it has an entry for.</summary>
-    public static async Task AnswerForOthersOverIpv6Async(string bridge, CancellationToken ct)
+    public static async Task EnableProxyNdpAsync(string bridge, CancellationToken ct)
     {
         const string Consequence = "Without this setting, containers cannot reach services over IPv6.";
         await SetAsync($"/proc/sys/net/ipv6/neigh/{bridge}/proxy_delay", on: false, Consequence, ct);
@@ -56,7 +56,7 @@ internal static class LocalBridges
     }
 
     /// <returns>Folders of the bridge's ports, one for each container on it; none if the bridge no longer exists.</returns>
-    public static IReadOnlyList<string> PortsOf(string bridge)
+    public static IReadOnlyList<string> ListPorts(string bridge)
     {
         var ports = Path.Combine(Interfaces, bridge, "brif");
         try
@@ -74,11 +74,11 @@ internal static class LocalBridges
     /// forwards a packet that was translated to the same bridge within the bridge, and a bridge sends nothing back to
     /// the port that it came from unless the port is in hairpin mode (measured here; kubelet does the same).
     /// </summary>
-    /// <param name="port">One of <see cref="PortsOf"/>.</param>
+    /// <param name="port">One of <see cref="ListPorts"/>.</param>
     public static Task SetHairpinAsync(string port, bool on, CancellationToken ct) =>
         SetAsync(Path.Combine(port, "hairpin_mode"), on, "Without this setting, a container cannot reach itself through a published port.", ct);
 
-    private static List<IPAddress> AddressesOf(NetworkInterface nic) => [.. nic.GetIPProperties().UnicastAddresses.Select(a => a.Address)];
+    private static List<IPAddress> GetAddresses(NetworkInterface nic) => [.. nic.GetIPProperties().UnicastAddresses.Select(a => a.Address)];
 
     private static async Task<bool> SetAsync(string file, bool on, string consequence, CancellationToken ct)
     {

@@ -37,9 +37,9 @@ internal sealed record LocalSubnet(string Interface, IPNetwork Range)
         foreach (var line in routes.Split('\n').Skip(1))
         {
             if (line.Split('\t', StringSplitOptions.TrimEntries) is [var name, var destination, var gateway, _, _, _, _, var mask, ..]
-                && Number(gateway) == 0 && Number(destination) != 0)
+                && ParseHex(gateway) == 0 && ParseHex(destination) != 0)
             {
-                ranges.Add(new LocalSubnet(name, new IPNetwork(new IPAddress(Number(destination)), BitOperations.PopCount(Number(mask)))));
+                ranges.Add(new LocalSubnet(name, new IPNetwork(new IPAddress(ParseHex(destination)), BitOperations.PopCount(ParseHex(mask)))));
             }
         }
 
@@ -47,5 +47,5 @@ internal sealed record LocalSubnet(string Interface, IPNetwork Range)
     }
 
     // In the machine's byte order, as the address type expects it.
-    private static uint Number(string hex) => uint.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+    private static uint ParseHex(string hex) => uint.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 }

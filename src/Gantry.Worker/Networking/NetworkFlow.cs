@@ -49,5 +49,5 @@ internal sealed record NetworkFlow(PortProtocol Protocol, IPEndPoint Destination
     // Other Gantry servers on this machine use the same mark.
     private bool IsInCluster(DesiredNftablesRuleset routes) =>
         routes.ContainerSubnets.Any(s => s.Contains(Answering.Address))
-        || routes.Mesh?.Plan.Others.SelectMany(MeshConfig.RangesOf).Any(range => IPNetwork.Parse(range).Contains(Answering.Address)) == true;
+        || routes.Mesh?.Plan.Others.SelectMany(MeshConfig.GetRanges).Any(range => IPNetwork.Parse(range).Contains(Answering.Address)) == true;
 }

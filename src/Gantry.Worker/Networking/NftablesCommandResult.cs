@@ -76,7 +76,7 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
         {
             SetOutputFlags(context, StatelessJson);
             var isOk = BufferOutput(context) == 0 && BufferErrors(context) == 0 && RunCommands(context, commands) == 0;
-            return new NftablesCommandResult(isOk, TextOf(OutputOf(context)), TextOf(ErrorsOf(context)));
+            return new NftablesCommandResult(isOk, ReadString(GetOutputBuffer(context)), ReadString(GetErrorBuffer(context)));
         }
         finally
         {
@@ -96,7 +96,7 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
         }
     }
 
-    private static string TextOf(nint text) => Marshal.PtrToStringUTF8(text) ?? "";
+    private static string ReadString(nint text) => Marshal.PtrToStringUTF8(text) ?? "";
 
     [LibraryImport(Library, EntryPoint = "nft_ctx_new")]
     private static partial nint NewContext(uint flags);
@@ -117,8 +117,8 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     private static partial int RunCommands(nint context, string commands);
 
     [LibraryImport(Library, EntryPoint = "nft_ctx_get_output_buffer")]
-    private static partial nint OutputOf(nint context);
+    private static partial nint GetOutputBuffer(nint context);
 
     [LibraryImport(Library, EntryPoint = "nft_ctx_get_error_buffer")]
-    private static partial nint ErrorsOf(nint context);
+    private static partial nint GetErrorBuffer(nint context);
 }

@@ -6,21 +6,21 @@ namespace Gantry.Worker.Networking;
 /// <summary>Parses the ports that the kernel's table routes, from its listing (<c>nft -j</c>). Pure.</summary>
 internal static class NftablesListingParser
 {
-    public static IReadOnlySet<PublishedPortKey> In(string listing)
+    public static IReadOnlySet<PublishedPortKey> ParsePublishedPorts(string listing)
     {
         using var document = JsonDocument.Parse(listing);
         var routed = new HashSet<PublishedPortKey>();
         foreach (var item in document.RootElement.GetProperty("nftables").EnumerateArray())
         {
             if (item.TryGetProperty("rule", out var rule) && rule.GetProperty("chain").ValueEquals("ports"))
-                routed.UnionWith(Of(rule));
+                routed.UnionWith(ParseRule(rule));
         }
 
         return routed;
     }
 
     // The rule that accepts DNS queries matches any protocol ("th") and is not a route.
-    private static IEnumerable<PublishedPortKey> Of(JsonElement rule)
+    private static IEnumerable<PublishedPortKey> ParseRule(JsonElement rule)
     {
         IPAddress? hostIp = null;
         IEnumerable<PublishedPortKey> ports = [];
@@ -31,14 +31,14 @@ internal static class NftablesListingParser
             var value = match.GetProperty("right");
             if (field.GetProperty("field").ValueEquals("daddr") && IPAddress.TryParse($"{value}", out var address))
                 hostIp = address;
-            else if (field.GetProperty("field").ValueEquals("dport") && Protocol(field.GetProperty("protocol").GetString()) is { } protocol)
-                ports = PortsIn(value).Select(port => new PublishedPortKey(null, port, protocol));
+            else if (field.GetProperty("field").ValueEquals("dport") && ParseProtocol(field.GetProperty("protocol").GetString()) is { } protocol)
+                ports = ParsePorts(value).Select(port => new PublishedPortKey(null, port, protocol));
         }
 
         return ports.Select(port => port with { HostIp = hostIp });
     }
 
-    private static IEnumerable<int> PortsIn(JsonElement value)
+    private static IEnumerable<int> ParsePorts(JsonElement value)
     {
         if (value.ValueKind == JsonValueKind.Number)
             return [value.GetInt32()];
@@ -46,7 +46,7 @@ internal static class NftablesListingParser
         return Enumerable.Range(ends[0].GetInt32(), ends[1].GetInt32() - ends[0].GetInt32() + 1);
     }
 
-    private static PortProtocol? Protocol(string? name) => name switch
+    private static PortProtocol? ParseProtocol(string? name) => name switch
     {
         "tcp" => PortProtocol.Tcp,
         "udp" => PortProtocol.Udp,

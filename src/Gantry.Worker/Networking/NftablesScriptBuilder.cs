@@ -26,21 +26,21 @@ internal static class NftablesScriptBuilder
     /// <summary>Fewer ports keep a rule each, and with it their own turn among the replicas.</summary>
     private const int ShortestRange = 16;
 
-    public static readonly string SetMark = $"ct mark set ct mark or {Hex(Mark)}";
-    public static readonly string SetVirtualMark = $"ct mark set ct mark or {Hex(Mark | ServiceVirtualAddresses.Mark)}";
+    public static readonly string SetMark = $"ct mark set ct mark or {FormatHex(Mark)}";
+    public static readonly string SetVirtualMark = $"ct mark set ct mark or {FormatHex(Mark | ServiceVirtualAddresses.Mark)}";
 
     /// <param name="bridges">Names of the interfaces with the container subnets.</param>
     /// <exception cref="ArgumentException">A route is impossible for any kernel; the message says which.</exception>
     public static string Write(string table, DesiredNftablesRuleset wanted, IReadOnlyList<string> bridges)
     {
-        var routes = Ranges(Ordered(wanted.Routes));
+        var routes = GroupIntoRanges(SortRoutes(wanted.Routes));
         var script = new StringBuilder();
 
         // Adding the table first allows deleting it even if it did not exist.
-        Line(script, $"add table ip {table}");
-        Line(script, $"delete table ip {table}");
-        Line(script, $"table ip {table} {{");
-        WriteSet(script, "container_subnets", "ipv4_addr; flags interval; auto-merge", SortedSubnets(wanted.ContainerSubnets));
+        AppendLine(script, $"add table ip {table}");
+        AppendLine(script, $"delete table ip {table}");
+        AppendLine(script, $"table ip {table} {{");
+        WriteSet(script, "container_subnets", "ipv4_addr; flags interval; auto-merge", SortSubnets(wanted.ContainerSubnets));
         WriteSet(script, "bridges", "ifname", bridges.Order(StringComparer.Ordinal).Select(name => $"\"{name}\""));
         WriteGuard(script);
         WritePorts(script, routes);
@@ -50,16 +50,16 @@ internal static class NftablesScriptBuilder
         wanted.Mesh?.Write(script, SetMark);
         WriteHooks(script, wanted);
         WriteEngineRules(script, wanted);
-        WriteRefusals(script, routes.Where(range => range.First.Backends.Count == 0));
-        Line(script, "}");
+        WriteRejectRules(script, routes.Where(range => range.First.Backends.Count == 0));
+        AppendLine(script, "}");
         return script.ToString();
     }
 
     /// <summary>An expression that gives each new connection the next of the values.</summary>
-    public static string InTurn(IReadOnlyList<string> values) => $"numgen inc mod {values.Count} map {{ {string.Join(", ", values.Select((value, i) => $"{i} : {value}"))} }}";
+    public static string FormatRoundRobin(IReadOnlyList<string> values) => $"numgen inc mod {values.Count} map {{ {string.Join(", ", values.Select((value, i) => $"{i} : {value}"))} }}";
 
     // A route for a single address must come before the route of the same port for all addresses.
-    private static List<PortRoute> Ordered(IReadOnlyList<PortRoute> routes)
+    private static List<PortRoute> SortRoutes(IReadOnlyList<PortRoute> routes)
     {
         var ordered = routes.OrderBy(r => r.HostIp is null)
             .ThenBy(r => r.HostIp?.ToString(), StringComparer.Ordinal)
@@ -74,13 +74,13 @@ internal static class NftablesScriptBuilder
     }
 
     // The kernel takes 25 s to load a rule for each of 10,000 ports, at every change, and answers no other tool meanwhile.
-    private static List<(PortRoute First, int Last)> Ranges(List<PortRoute> routes)
+    private static List<(PortRoute First, int Last)> GroupIntoRanges(List<PortRoute> routes)
     {
         List<(PortRoute First, int Last)> ranges = [];
         for (var start = 0; start < routes.Count;)
         {
             var end = start + 1;
-            while (end < routes.Count && Continues(routes[end - 1], routes[end]))
+            while (end < routes.Count && IsConsecutive(routes[end - 1], routes[end]))
                 end++;
             if (end - start >= ShortestRange)
                 ranges.Add((routes[start], routes[end - 1].Port));
@@ -93,7 +93,7 @@ internal static class NftablesScriptBuilder
     }
 
     // One rule can change only the address, so each port must be the same in the containers.
-    private static bool Continues(PortRoute route, PortRoute next) =>
+    private static bool IsConsecutive(PortRoute route, PortRoute next) =>
         next.Key == route.Key with { Port = route.Port + 1 }
         && route.Backends.All(b => b.Port == route.Port)
         && next.Backends.All(b => b.Port == next.Port)
@@ -111,18 +111,18 @@ internal static class NftablesScriptBuilder
     }
 
     private static string Describe(PortRoute route) =>
-        $"Port {route.Port}/{Name(route.Protocol)} on {route.HostIp?.ToString() ?? "every address"}";
+        $"Port {route.Port}/{FormatProtocol(route.Protocol)} on {route.HostIp?.ToString() ?? "every address"}";
 
-    private static IEnumerable<string> SortedSubnets(IReadOnlyList<IPNetwork> subnets) =>
+    private static IEnumerable<string> SortSubnets(IReadOnlyList<IPNetwork> subnets) =>
         subnets.Distinct().Select(subnet => subnet.ToString()).Order(StringComparer.Ordinal);
 
     private static void WriteSet(StringBuilder script, string name, string type, IEnumerable<string> elements)
     {
-        Line(script, $"  set {name} {{");
-        Line(script, $"    type {type}");
+        AppendLine(script, $"  set {name} {{");
+        AppendLine(script, $"    type {type}");
         if (string.Join(", ", elements) is { Length: > 0 } list)
-            Line(script, $"    elements = {{ {list} }}");
-        Line(script, "  }");
+            AppendLine(script, $"    elements = {{ {list} }}");
+        AppendLine(script, "  }");
     }
 
     // route_localnet makes the kernel accept 127.0.0.0/8 on the bridges; without this rule, a container could then
@@ -130,11 +130,11 @@ internal static class NftablesScriptBuilder
     // for the bridge's address and are translated back later, so no legitimate packet matches.
     private static void WriteGuard(StringBuilder script)
     {
-        Line(script, "  chain guard {");
-        Line(script, "    type filter hook prerouting priority -300; policy accept;");
-        Line(script, "    iifname @bridges ip daddr 127.0.0.0/8 drop");
-        Line(script, "    iifname @bridges ip saddr 127.0.0.0/8 drop");
-        Line(script, "  }");
+        AppendLine(script, "  chain guard {");
+        AppendLine(script, "    type filter hook prerouting priority -300; policy accept;");
+        AppendLine(script, "    iifname @bridges ip daddr 127.0.0.0/8 drop");
+        AppendLine(script, "    iifname @bridges ip saddr 127.0.0.0/8 drop");
+        AppendLine(script, "  }");
     }
 
     // Replies on accepted inbound connections do not count as outbound traffic.
@@ -145,40 +145,40 @@ internal static class NftablesScriptBuilder
         WriteSet(script, "closed_exits", "ipv4_addr . ipv4_addr; flags interval", networks.SelectMany(n => n.Exits).Select(e => $"{e.From} . {e.To}").Distinct().Order(StringComparer.Ordinal));
         foreach (var hook in (string[])["forward", "input"])
         {
-            Line(script, $"  chain closed_{hook} {{");
-            Line(script, $"    type filter hook {hook} priority -15; policy accept;");
-            Line(script, "    ip saddr . ip daddr @closed_exits accept");
+            AppendLine(script, $"  chain closed_{hook} {{");
+            AppendLine(script, $"    type filter hook {hook} priority -15; policy accept;");
+            AppendLine(script, "    ip saddr . ip daddr @closed_exits accept");
             foreach (var network in networks)
             {
                 // A container's address is known only once it runs. A first packet that is dropped is sent again; a rejected one fails.
                 var verdict = network.MayHaveExits ? "drop" : "reject with icmp type admin-prohibited";
-                Line(script, $"    ip saddr {network.Own} ip daddr != {{ {string.Join(", ", network.Parts)} }} ct direction original {verdict}");
+                AppendLine(script, $"    ip saddr {network.Own} ip daddr != {{ {string.Join(", ", network.Parts)} }} ct direction original {verdict}");
             }
 
-            Line(script, "  }");
+            AppendLine(script, "  }");
         }
     }
 
     private static void WritePorts(StringBuilder script, List<(PortRoute First, int Last)> routes)
     {
-        Line(script, "  chain ports {");
+        AppendLine(script, "  chain ports {");
 
         // Containers send DNS queries to port 53 of the gateway. A stack that publishes port 53 must not block them.
-        Line(script, $"    ip daddr @container_subnets meta l4proto {{ tcp, udp }} th dport {DnsPort} return");
+        AppendLine(script, $"    ip daddr @container_subnets meta l4proto {{ tcp, udp }} th dport {DnsPort} return");
         foreach (var (route, last) in routes)
         {
-            foreach (var action in Actions(route, isRange: last > route.Port))
-                Line(script, $"    {Match(route, last)} {action}");
+            foreach (var action in BuildActions(route, isRange: last > route.Port))
+                AppendLine(script, $"    {FormatMatch(route, last)} {action}");
         }
 
-        Line(script, "  }");
+        AppendLine(script, "  }");
     }
 
-    private static IEnumerable<string> Actions(PortRoute route, bool isRange)
+    private static IEnumerable<string> BuildActions(PortRoute route, bool isRange)
     {
         var backends = route.Backends.Distinct().OrderBy(b => b.Address.ToString(), StringComparer.Ordinal).ThenBy(b => b.Port).ToList();
         if (backends.Count > 1)
-            yield return $"{SetMark} dnat ip to {InTurn([.. backends.Select(b => isRange ? $"{b.Address}" : $"{b.Address} . {b.Port}")])}";
+            yield return $"{SetMark} dnat ip to {FormatRoundRobin([.. backends.Select(b => isRange ? $"{b.Address}" : $"{b.Address} . {b.Port}")])}";
 
         // Without backends it must not fall through: a route of the same port for all addresses would match.
         yield return backends is [var first, ..] ? $"{SetMark} dnat ip to {(isRange ? $"{first.Address}" : $"{first}")}" : "return";
@@ -188,27 +188,27 @@ internal static class NftablesScriptBuilder
     // first. nft 1.0.6 knows the name "dstnat" only in prerouting, hence numbers.
     private static void WriteHooks(StringBuilder script, DesiredNftablesRuleset wanted)
     {
-        Line(script, "  chain prerouting {");
-        Line(script, "    type nat hook prerouting priority -110; policy accept;");
+        AppendLine(script, "  chain prerouting {");
+        AppendLine(script, "    type nat hook prerouting priority -110; policy accept;");
         if (wanted.Virtual.All.Count > 0)
-            Line(script, "    ip saddr . ip daddr @virtual_callers jump virtual");
-        Line(script, "    fib daddr type local jump ports");
-        Line(script, "  }");
-        Line(script, "  chain output {");
-        Line(script, "    type nat hook output priority -110; policy accept;");
+            AppendLine(script, "    ip saddr . ip daddr @virtual_callers jump virtual");
+        AppendLine(script, "    fib daddr type local jump ports");
+        AppendLine(script, "  }");
+        AppendLine(script, "  chain output {");
+        AppendLine(script, "    type nat hook output priority -110; policy accept;");
         if (wanted.Virtual.All.Count > 0)
-            Line(script, "    ip daddr @virtual_addresses jump virtual");
-        Line(script, "    fib daddr type local jump ports");
-        Line(script, "  }");
+            AppendLine(script, "    ip daddr @virtual_addresses jump virtual");
+        AppendLine(script, "    fib daddr type local jump ports");
+        AppendLine(script, "  }");
 
         // Masquerades only clients that could not get a reply otherwise: the host's loopback, and containers.
-        var isOurs = $"ct mark and {Hex(Mark)} == {Hex(Mark)} ct status dnat";
-        Line(script, "  chain postrouting {");
-        Line(script, "    type nat hook postrouting priority 90; policy accept;");
-        wanted.Mesh?.WriteSources(script, $"ct mark and {Hex(Mark | ServiceVirtualAddresses.Mark)} == {Hex(Mark)} ct status dnat");
-        Line(script, $"    {isOurs} ip saddr 127.0.0.0/8 masquerade");
-        Line(script, $"    {isOurs} ip saddr @container_subnets masquerade");
-        Line(script, "  }");
+        var isOurs = $"ct mark and {FormatHex(Mark)} == {FormatHex(Mark)} ct status dnat";
+        AppendLine(script, "  chain postrouting {");
+        AppendLine(script, "    type nat hook postrouting priority 90; policy accept;");
+        wanted.Mesh?.WriteSources(script, $"ct mark and {FormatHex(Mark | ServiceVirtualAddresses.Mark)} == {FormatHex(Mark)} ct status dnat");
+        AppendLine(script, $"    {isOurs} ip saddr 127.0.0.0/8 masquerade");
+        AppendLine(script, $"    {isOurs} ip saddr @container_subnets masquerade");
+        AppendLine(script, "  }");
     }
 
     // The engine has such rules too. A firewall that is reloaded removes them until the engine restarts: its containers would be open
@@ -217,41 +217,41 @@ internal static class NftablesScriptBuilder
     {
         if (wanted.Bridges.Count == 0)
             return;
-        Line(script, "  chain isolation {");
-        Line(script, "    type filter hook forward priority -5; policy accept;");
-        Line(script, "    ct state != new accept");
-        Line(script, "    ct status dnat accept");
-        foreach (var subnet in SortedSubnets([.. wanted.Bridges.Where(b => b.IsIsolated && wanted.Mesh is null).Select(b => b.Subnet)]))
-            Line(script, $"    ip daddr {subnet} ip saddr != {subnet} drop");
-        Line(script, "  }");
-        WriteSet(script, "masqueraded", "ipv4_addr; flags interval; auto-merge", SortedSubnets([.. wanted.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet)]));
-        Line(script, "  chain outbound {");
-        Line(script, "    type nat hook postrouting priority 110; policy accept;");
-        Line(script, "    ip saddr @masqueraded ip daddr != @container_subnets ip daddr < 224.0.0.0 masquerade");
-        Line(script, "  }");
+        AppendLine(script, "  chain isolation {");
+        AppendLine(script, "    type filter hook forward priority -5; policy accept;");
+        AppendLine(script, "    ct state != new accept");
+        AppendLine(script, "    ct status dnat accept");
+        foreach (var subnet in SortSubnets([.. wanted.Bridges.Where(b => b.IsIsolated && wanted.Mesh is null).Select(b => b.Subnet)]))
+            AppendLine(script, $"    ip daddr {subnet} ip saddr != {subnet} drop");
+        AppendLine(script, "  }");
+        WriteSet(script, "masqueraded", "ipv4_addr; flags interval; auto-merge", SortSubnets([.. wanted.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet)]));
+        AppendLine(script, "  chain outbound {");
+        AppendLine(script, "    type nat hook postrouting priority 110; policy accept;");
+        AppendLine(script, "    ip saddr @masqueraded ip daddr != @container_subnets ip daddr < 224.0.0.0 masquerade");
+        AppendLine(script, "  }");
     }
 
-    private static void WriteRefusals(StringBuilder script, IEnumerable<(PortRoute First, int Last)> routes)
+    private static void WriteRejectRules(StringBuilder script, IEnumerable<(PortRoute First, int Last)> routes)
     {
-        Line(script, "  chain refuse {");
-        Line(script, "    type filter hook input priority -10; policy accept;");
+        AppendLine(script, "  chain refuse {");
+        AppendLine(script, "    type filter hook input priority -10; policy accept;");
         foreach (var (route, last) in routes)
         {
             // Rejects only new connections: one that this host opened may use the same port number on its own side.
             var how = route.Protocol == PortProtocol.Tcp ? "reject with tcp reset" : "reject";
-            Line(script, $"    ct state new {Match(route, last)} {how}");
+            AppendLine(script, $"    ct state new {FormatMatch(route, last)} {how}");
         }
 
-        Line(script, "  }");
+        AppendLine(script, "  }");
     }
 
-    private static string Match(PortRoute route, int last)
+    private static string FormatMatch(PortRoute route, int last)
     {
-        var port = $"{Name(route.Protocol)} dport {route.Port}{(last > route.Port ? $"-{last}" : "")}";
+        var port = $"{FormatProtocol(route.Protocol)} dport {route.Port}{(last > route.Port ? $"-{last}" : "")}";
         return route.HostIp is null ? port : $"ip daddr {route.HostIp} {port}";
     }
 
-    private static string Name(PortProtocol protocol) => protocol switch
+    private static string FormatProtocol(PortProtocol protocol) => protocol switch
     {
         PortProtocol.Tcp => "tcp",
         PortProtocol.Udp => "udp",
@@ -259,7 +259,7 @@ internal static class NftablesScriptBuilder
         _ => throw new ArgumentOutOfRangeException(nameof(protocol), protocol, null),
     };
 
-    private static string Hex(uint value) => $"0x{value.ToString("x8", CultureInfo.InvariantCulture)}";
+    private static string FormatHex(uint value) => $"0x{value.ToString("x8", CultureInfo.InvariantCulture)}";
 
-    private static void Line(StringBuilder script, string line) => script.Append(line).Append('\n');
+    private static void AppendLine(StringBuilder script, string line) => script.Append(line).Append('\n');
 }

@@ -14,7 +14,7 @@ namespace Gantry.Worker.Networking;
 internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IReadOnlyList<string> Problems, IReadOnlyList<ConflictingPort> Held)
 {
     /// <param name="holderOf">Returns the process that uses a port; null if it is free or ours.</param>
-    public static PortRouteMappingResult Of(
+    public static PortRouteMappingResult Create(
         IReadOnlyList<AssignedPortRoute> routes, IReadOnlyList<AssignedNetwork> networks, Func<PortRoute, string?> holderOf)
     {
         var read = new List<PortRoute>();
@@ -23,17 +23,17 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
         var held = new List<ConflictingPort>();
         foreach (var route in routes)
         {
-            if (Problem(route) is { } problem)
+            if (Validate(route) is { } problem)
             {
                 problems.Add($"Port {route.Published}/{route.Protocol} of {route.Stack}_{route.Service} is not published: {problem}");
                 continue;
             }
 
-            var next = new PortRoute(HostIp(route), route.Published, Protocol(route.Protocol) ?? default, Backends(route));
+            var next = new PortRoute(ParseHostIp(route), route.Published, ParseProtocol(route.Protocol) ?? default, ParseBackends(route));
             if (!owners.TryAdd(next.Key, route))
                 Merge(next, route);
             else if (holderOf(next) is { } holder)
-                Leave(route, holder);
+                RecordConflict(route, holder);
             else
                 read.Add(next);
         }
@@ -48,7 +48,7 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
         return new PortRouteMappingResult(new DesiredNftablesRuleset(read, subnets), problems, held);
 
         // The process that used the port first keeps it: a route would silently take its traffic away.
-        void Leave(AssignedPortRoute route, string holder)
+        void RecordConflict(AssignedPortRoute route, string holder)
         {
             held.Add(new ConflictingPort(route.Stack, route.Service, route.Published, route.Protocol, holder));
             problems.Add($"Port {route.Published}/{route.Protocol} of {route.Stack}_{route.Service} is not published: it is in use by {holder}. "
@@ -72,9 +72,9 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
         }
     }
 
-    private static string? Problem(AssignedPortRoute route)
+    private static string? Validate(AssignedPortRoute route)
     {
-        if (Protocol(route.Protocol) is null)
+        if (ParseProtocol(route.Protocol) is null)
             return $"'{route.Protocol}' is not a valid protocol for a port. Use tcp, udp or sctp.";
         if (route.Published is < 1 or > 65535)
             return "ports must be from 1 to 65535.";
@@ -87,13 +87,13 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
             : $"{address} is an IPv6 address, but ports are only published on IPv4. Use an IPv4 address of this machine, or omit it.";
     }
 
-    private static IPAddress? HostIp(AssignedPortRoute route) =>
+    private static IPAddress? ParseHostIp(AssignedPortRoute route) =>
         IPAddress.TryParse(route.HostIp, out var address) && !IsEvery(address) ? address : null;
 
     private static bool IsEvery(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     // Skips only the invalid address; the service's other backends still answer.
-    private static List<IPEndPoint> Backends(AssignedPortRoute route) =>
+    private static List<IPEndPoint> ParseBackends(AssignedPortRoute route) =>
     [
         .. from backend in route.Backends
            let address = IPAddress.TryParse(backend.Address, out var parsed) && parsed.AddressFamily == AddressFamily.InterNetwork ? parsed : null
@@ -101,7 +101,7 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
            select new IPEndPoint(address, backend.Port),
     ];
 
-    private static PortProtocol? Protocol(string protocol) => protocol switch
+    private static PortProtocol? ParseProtocol(string protocol) => protocol switch
     {
         "tcp" => PortProtocol.Tcp,
         "udp" => PortProtocol.Udp,

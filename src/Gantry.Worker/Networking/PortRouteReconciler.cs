@@ -39,7 +39,7 @@ internal sealed partial class PortRouteReconciler
     /// <c>[a-z0-9_]</c>. Must be the same after a restart, or the old rules are never removed.</param>
     public PortRouteReconciler(string suffix, ILogger<PortRouteReconciler> log)
     {
-        if (!Suffix().IsMatch(suffix))
+        if (!SuffixRegex().IsMatch(suffix))
             throw new ArgumentException($"Invalid nftables table suffix '{suffix}': use 1 to 20 characters of a-z, 0-9 and _.", nameof(suffix));
         _table = $"gantry_{suffix}";
         _forward = new IptablesForwardRule(_table);
@@ -56,7 +56,7 @@ internal sealed partial class PortRouteReconciler
     /// <exception cref="ArgumentException">An invalid route: not IPv4, or a duplicate port. Nothing was changed.</exception>
     public async Task<PortRouteApplyResult> ApplyAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
-        var (wanted, bridges) = Made(assigned);
+        var (wanted, bridges) = FilterExistingNetworks(assigned);
         var result = await CompareAsync(wanted, bridges, ct);
         if (!await ApplyIpv6Async(wanted.Ipv6, isCompared: true, ct))
             return result;
@@ -72,7 +72,7 @@ internal sealed partial class PortRouteReconciler
     /// <inheritdoc cref="ApplyAsync" path="/exception"/>
     public async Task FollowAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
-        var (wanted, bridges) = Made(assigned);
+        var (wanted, bridges) = FilterExistingNetworks(assigned);
         await (wanted.IsEmpty || _script is null ? CompareAsync(wanted, bridges, ct) : ChangeAsync(wanted, bridges, ct));
         await ApplyIpv6Async(wanted.Ipv6, isCompared: false, ct);
     }
@@ -109,8 +109,8 @@ internal sealed partial class PortRouteReconciler
 
     /// <summary>Reads the ports that the kernel routes for this suffix, including those set by a previous process.</summary>
     /// <exception cref="NetworkingException">nftables is not installed.</exception>
-    public async Task<IReadOnlySet<PublishedPortKey>> RoutedAsync(CancellationToken ct) =>
-        await ListAsync(ct) is { } listing ? NftablesListingParser.In(listing) : new HashSet<PublishedPortKey>();
+    public async Task<IReadOnlySet<PublishedPortKey>> ReadRoutedPortsAsync(CancellationToken ct) =>
+        await ListAsync(ct) is { } listing ? NftablesListingParser.ParsePublishedPorts(listing) : new HashSet<PublishedPortKey>();
 
     /// <summary>Removes everything with this suffix, and nothing else. Does not depend on what this process applied.</summary>
     public async Task RemoveAllAsync(CancellationToken ct)
@@ -118,10 +118,10 @@ internal sealed partial class PortRouteReconciler
         if (await ListAsync(ct) is { } listing)
         {
             // Must happen before the table is removed, because it holds the guard rule.
-            foreach (var bridge in GuardedBridges(listing))
+            foreach (var bridge in ParseGuardedBridges(listing))
             {
                 await LocalBridges.SetRouteLocalnetAsync(bridge, on: false, ct);
-                foreach (var port in LocalBridges.PortsOf(bridge))
+                foreach (var port in LocalBridges.ListPorts(bridge))
                     await LocalBridges.SetHairpinAsync(port, on: false, ct);
             }
 
@@ -136,9 +136,9 @@ internal sealed partial class PortRouteReconciler
 
     // A network that is still to be created has no bridge and no containers. Leave our rules unchanged while the engine
     // creates it, because that changes rules too, and both would wait for the kernel.
-    private static (DesiredNftablesRuleset Wanted, IReadOnlyList<string> Bridges) Made(DesiredNftablesRuleset assigned)
+    private static (DesiredNftablesRuleset Wanted, IReadOnlyList<string> Bridges) FilterExistingNetworks(DesiredNftablesRuleset assigned)
     {
-        var connected = LocalBridges.In(assigned.ContainerSubnets);
+        var connected = LocalBridges.FindInSubnets(assigned.ContainerSubnets);
         List<IPNetwork> made = [.. assigned.ContainerSubnets.Where(s => connected.Any(c => s.Contains(c.Range.BaseAddress)))];
         var wanted = assigned with { ContainerSubnets = made, Bridges = [.. assigned.Bridges.Where(b => made.Contains(b.Subnet))] };
 
@@ -161,7 +161,7 @@ internal sealed partial class PortRouteReconciler
         var isChanged = !isSame || listing is null || listing != _listing;
         if (isChanged)
         {
-            await ReplaceAsync(script, bridges, GuardedBridges(listing), ct);
+            await ReplaceAsync(script, bridges, ParseGuardedBridges(listing), ct);
             _listing = await ListAsync(ct);
             if (ConntrackTimeouts.TryKeepHalfClosed() is { } problem)
                 LogTimeoutKept(problem);
@@ -215,7 +215,7 @@ internal sealed partial class PortRouteReconciler
         if (added.Count > 0)
         {
             var bridges = LocalSubnet.ReadAll().Where(c => added.Exists(c.Range.Contains)).Select(c => c.Interface).Distinct();
-            foreach (var port in bridges.SelectMany(LocalBridges.PortsOf).Where(_hairpins.Add))
+            foreach (var port in bridges.SelectMany(LocalBridges.ListPorts).Where(_hairpins.Add))
                 await LocalBridges.SetHairpinAsync(port, on: true, ct);
         }
 
@@ -240,7 +240,7 @@ internal sealed partial class PortRouteReconciler
     }
 
     /// <summary>The bridges that the kernel's table refers to.</summary>
-    private static List<string> GuardedBridges(string? listing)
+    private static List<string> ParseGuardedBridges(string? listing)
     {
         if (listing is null)
             return [];
@@ -263,7 +263,7 @@ internal sealed partial class PortRouteReconciler
     public Task<string?> ListAsync(CancellationToken ct) => NftablesCommandResult.ListAsync($"ip {_table}", ct);
 
     [GeneratedRegex("^[a-z0-9_]{1,20}$")]
-    private static partial Regex Suffix();
+    private static partial Regex SuffixRegex();
 
     [LoggerMessage(LogLevel.Warning, "Half-closed connections to services end after 60 s, because the kernel's timeout cannot be raised: {Reason}")]
     partial void LogTimeoutKept(string reason);

@@ -9,7 +9,7 @@ namespace Gantry.Worker.Networking;
 /// <summary>The replicas' addresses on a network, in one IP version, to which a packet of this node gets.</summary>
 internal sealed record ReachableReplicaAddresses(IPNetwork Subnet, bool IsBridge, IReadOnlySet<IPAddress>? Local, AppliedMeshConfig? Mesh)
 {
-    public static ReachableReplicaAddresses On(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
+    public static ReachableReplicaAddresses Create(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
     {
         // If the file names its subnet, it is the same on every node, and an address in it alone does not tell where it is.
         var isBridge = network.Spec is { External: false, IsBridge: true };
@@ -18,30 +18,30 @@ internal sealed record ReachableReplicaAddresses(IPNetwork Subnet, bool IsBridge
     }
 
     /// <returns>Null if the network has no IPv6 subnet.</returns>
-    public static ReachableReplicaAddresses? OnIpv6(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh) =>
+    public static ReachableReplicaAddresses? CreateForIpv6(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh) =>
         network.Ipv6Subnet is { } subnet ? new ReachableReplicaAddresses(IPNetwork.Parse(subnet), IsBridge: true, clients.SelectMany(c => c.Addresses).ToHashSet(), mesh) : null;
 
-    public DnsServiceEntry EntryOf(ServiceNetworkEndpoints service) =>
-        new(service.Stack, service.Service, service.Aliases, [.. ReplicasOf(service)])
+    public DnsServiceEntry ToDnsEntry(ServiceNetworkEndpoints service) =>
+        new(service.Stack, service.Service, service.Aliases, [.. GetReplicas(service)])
         {
-            VirtualAddress = VirtualAddressOf(service),
+            VirtualAddress = GetVirtualAddress(service),
             Ports = service.Ports,
-            Hostnames = [.. Reachable(Subnet.BaseAddress.IsIpv6() ? null : service.Hostnames)],
+            Hostnames = [.. FilterReachable(Subnet.BaseAddress.IsIpv6() ? null : service.Hostnames)],
         };
 
-    public IEnumerable<ServiceVirtualAddress> VirtualAddressesOn(AssignedNetwork network) =>
+    public IEnumerable<ServiceVirtualAddress> GetVirtualAddresses(AssignedNetwork network) =>
         from service in network.Services ?? []
-        let address = VirtualAddressOf(service)
+        let address = GetVirtualAddress(service)
         where address is not null
-        select new ServiceVirtualAddress(address, [.. ReplicasOf(service).Select(r => r.Address)]);
+        select new ServiceVirtualAddress(address, [.. GetReplicas(service).Select(r => r.Address)]);
 
-    private IPAddress? VirtualAddressOf(ServiceNetworkEndpoints service) =>
-        !IPAddress.TryParse(service.VirtualAddress, out var ipv4) ? null : Subnet.BaseAddress.IsIpv6() ? NetworkSubnetCalculator.VirtualAddressIn(Subnet, ipv4) : ipv4;
+    private IPAddress? GetVirtualAddress(ServiceNetworkEndpoints service) =>
+        !IPAddress.TryParse(service.VirtualAddress, out var ipv4) ? null : Subnet.BaseAddress.IsIpv6() ? NetworkSubnetCalculator.GetVirtualAddress(Subnet, ipv4) : ipv4;
 
-    private IEnumerable<DnsReplicaAddress> ReplicasOf(ServiceNetworkEndpoints service) => Reachable(Subnet.BaseAddress.IsIpv6() ? service.Ipv6Replicas : service.Replicas);
+    private IEnumerable<DnsReplicaAddress> GetReplicas(ServiceNetworkEndpoints service) => FilterReachable(Subnet.BaseAddress.IsIpv6() ? service.Ipv6Replicas : service.Replicas);
 
-    private IEnumerable<DnsReplicaAddress> Reachable(IReadOnlyList<ReplicaAddress>? replicas) =>
+    private IEnumerable<DnsReplicaAddress> FilterReachable(IReadOnlyList<ReplicaAddress>? replicas) =>
         (replicas ?? []).Select(r => new DnsReplicaAddress(r.Slot, IPAddress.Parse(r.Address))).Where(r => Contains(r.Address));
 
-    private bool Contains(IPAddress address) => !IsBridge || (Local?.Contains(address) ?? Subnet.Contains(address)) || Mesh?.Reaches(address) == true;
+    private bool Contains(IPAddress address) => !IsBridge || (Local?.Contains(address) ?? Subnet.Contains(address)) || Mesh?.CanReach(address) == true;
 }

@@ -63,7 +63,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     public Task HeldChange => _heldChanged.Next;
 
     /// <summary>Loads the routes that the previous process stored, so that DNS works before the manager is reached.</summary>
-    public void Recall(ServiceDiscoveryState known) => Become(known, isNews: false);
+    public void Restore(ServiceDiscoveryState known) => Become(known, isNews: false);
 
     /// <summary>The newest version of the manager's assignments whose names and routes are in effect.</summary>
     public long AppliedVersion => Interlocked.Read(ref _appliedVersion);
@@ -89,7 +89,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
             _isToldByManager = true;
             var known = _known ?? ServiceDiscoveryState.None;
             Become(
-                new ServiceDiscoveryState(networks is null ? known.Networks : Ranged(Answered(networks, known)), routes ?? known.Routes, _clients ?? known.Clients) { Mesh = assignments.Mesh ?? known.Mesh },
+                new ServiceDiscoveryState(networks is null ? known.Networks : WithExternalSubnets(MergeNetworkUpdates(networks, known)), routes ?? known.Routes, _clients ?? known.Clients) { Mesh = assignments.Mesh ?? known.Mesh },
                 isNews: true);
         }
     }
@@ -117,7 +117,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
         {
             _external = external;
             if (_known is { } known)
-                Become(known with { Networks = Ranged(known.Networks) }, isNews: true);
+                Become(known with { Networks = WithExternalSubnets(known.Networks) }, isNews: true);
         }
     }
 
@@ -148,7 +148,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
             // killed. Do not change them until the manager has sent an update.
             if (_isToldByManager)
             {
-                var (known, version) = Newest();
+                var (known, version) = GetLatest();
                 await ApplyAsync(known, isDue, ipv6, stoppingToken);
 
                 // Also after a failure: other nodes must not wait for a node that cannot apply updates.
@@ -162,7 +162,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
         }
     }
 
-    private (ServiceDiscoveryState Known, long Version) Newest()
+    private (ServiceDiscoveryState Known, long Version) GetLatest()
     {
         lock (_lock)
             return (_known ?? ServiceDiscoveryState.None, _version);
@@ -198,7 +198,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
             _leaving.Follow(reading.Routes, _mesh);
             _ours = reading.Routes.Routes.Select(r => r.Key).ToHashSet();
             ipv6.Listen(_ours.Where(port => port is { HostIp: null, Protocol: PortProtocol.Tcp }).Select(port => port.Port).ToHashSet());
-            published.Set(reading.Routes.Backends.Select(b => $"{b}").Except(AddressesWithout(reading.Held, known.Routes)).ToHashSet());
+            published.Set(reading.Routes.Backends.Select(b => $"{b}").Except(GetPublishedAddresses(reading.Held, known.Routes)).ToHashSet());
             problem = string.Join(' ', reading.Problems.Append(ports.Ipv6Problem).OfType<string>()) is { Length: > 0 } all ? all : null;
         }
         catch (Exception failure) when (failure is NetworkingException or ArgumentException)
@@ -213,34 +213,34 @@ internal sealed partial class ServiceDiscoveryReconciler(
 
     private async Task<PortRouteMappingResult> ReadAsync(ServiceDiscoveryState known, Ipv6PortForwarder ipv6, CancellationToken ct)
     {
-        var ours = _ours ?? await ports.RoutedAsync(ct);
+        var ours = _ours ?? await ports.ReadRoutedPortsAsync(ct);
         var mesh = _mesh;
-        var routes = known.RoutesFor(mesh);
-        var reading = PortRouteMappingResult.Of(routes, known.Networks, _ => null);
+        var routes = known.GetReachableRoutes(mesh);
+        var reading = PortRouteMappingResult.Create(routes, known.Networks, _ => null);
         if (!reading.Routes.Routes.All(r => ours.Contains(r.Key)))
         {
             var listening = await ListeningPorts.ReadAsync(ct);
-            reading = PortRouteMappingResult.Of(
+            reading = PortRouteMappingResult.Create(
                 routes,
                 known.Networks,
-                route => ours.Contains(route.Key) ? null : listening.HolderOf(route.HostIp, route.Port, route.Protocol, [.. dns.Bound, .. ipv6.Bound]));
+                route => ours.Contains(route.Key) ? null : listening.FindHolder(route.HostIp, route.Port, route.Protocol, [.. dns.Bound, .. ipv6.Bound]));
         }
 
         return reading with
         {
             Routes = reading.Routes with
             {
-                Mesh = mesh is null ? null : MeshFirewallRules.Of(mesh, known.Networks, known.Clients),
-                Virtual = ServiceVirtualAddresses.Of(known.Networks, known.Clients, mesh),
-                Closed = InternalNetworkSubnets.Of(known.Networks, known.Clients),
-                Bridges = BridgeSubnet.Of(known.Networks),
-                Ipv6 = DesiredIpv6Networks.Of(known.Networks, known.Clients, mesh),
+                Mesh = mesh is null ? null : MeshFirewallRules.Build(mesh, known.Networks, known.Clients),
+                Virtual = ServiceVirtualAddresses.Build(known.Networks, known.Clients, mesh),
+                Closed = InternalNetworkSubnets.Build(known.Networks, known.Clients),
+                Bridges = BridgeSubnet.FromNetworks(known.Networks),
+                Ipv6 = DesiredIpv6Networks.Build(known.Networks, known.Clients, mesh),
             },
         };
     }
 
     // A container counts as published once all ports of its service route to it.
-    private static IEnumerable<string> AddressesWithout(IReadOnlyList<ConflictingPort> held, IReadOnlyList<AssignedPortRoute> routes) =>
+    private static IEnumerable<string> GetPublishedAddresses(IReadOnlyList<ConflictingPort> held, IReadOnlyList<AssignedPortRoute> routes) =>
         from port in held
         from route in routes
         where route.Stack == port.Stack && route.Service == port.Service
@@ -282,29 +282,29 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private void Become(ServiceDiscoveryState known, bool isNews)
     {
         _known = known;
-        dns.Names = known.NamesFor(_mesh);
+        dns.Names = known.BuildNameTable(_mesh);
         dns.Listen(known.Resolvers);
         _changed.Writer.TryWrite(true);
         if (isNews)
             learned(known);
     }
 
-    private static List<AssignedNetwork> Answered(IReadOnlyList<AssignedNetwork> networks, ServiceDiscoveryState known) =>
-        [.. networks.Select(n => n.After(known.Networks.FirstOrDefault(k => k.Spec.Name == n.Spec.Name)))];
+    private static List<AssignedNetwork> MergeNetworkUpdates(IReadOnlyList<AssignedNetwork> networks, ServiceDiscoveryState known) =>
+        [.. networks.Select(n => n.ApplyTo(known.Networks.FirstOrDefault(k => k.Spec.Name == n.Spec.Name)))];
 
     // Until the engine was queried, the ranges known to the previous process still apply.
-    private List<AssignedNetwork> Ranged(IReadOnlyList<AssignedNetwork> networks)
+    private List<AssignedNetwork> WithExternalSubnets(IReadOnlyList<AssignedNetwork> networks)
     {
         var external = _external ?? (_known?.Networks ?? []).Where(n => n is { Spec.External: true, Subnet: not null, Gateway: not null })
             .ToDictionary(n => n.Spec.Name, n => new ExternalNetworkSubnet(n.Subnet ?? "", n.Gateway ?? "", n.Spec.Internal));
         return
         [
             .. networks.Select(n => n.Spec.External
-                ? Found(n, external.GetValueOrDefault(n.Spec.Name))
+                ? WithSubnet(n, external.GetValueOrDefault(n.Spec.Name))
                 : n),
         ];
 
-        static AssignedNetwork Found(AssignedNetwork network, ExternalNetworkSubnet? found) =>
+        static AssignedNetwork WithSubnet(AssignedNetwork network, ExternalNetworkSubnet? found) =>
             network with { Subnet = found?.Subnet, Gateway = found?.Gateway, Spec = network.Spec with { Internal = found?.IsInternal ?? false } };
     }
 

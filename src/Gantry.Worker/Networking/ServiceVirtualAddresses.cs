@@ -16,17 +16,17 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
     /// <summary>Set beside <see cref="NftablesScriptBuilder.Mark"/>: these connections are not open to everybody, as those to published ports are.</summary>
     public const uint Mark = 0x20000000;
 
-    public static ServiceVirtualAddresses Of(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
+    public static ServiceVirtualAddresses Build(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
     {
         List<ServiceVirtualAddress> all = [];
         List<(string From, IPAddress To)> callers = [];
         foreach (var network in networks.Where(n => n.Subnet is not null))
         {
-            var reachable = ReachableReplicaAddresses.On(network, clients, mesh);
+            var reachable = ReachableReplicaAddresses.Create(network, clients, mesh);
 
             // A container on several networks sends from its address on the first of them.
             var strangers = clients.Where(c => c.Networks.Contains(network.Spec.Name)).SelectMany(c => c.Addresses).Where(a => !a.IsIpv6() && !reachable.Subnet.Contains(a)).ToList();
-            foreach (var service in reachable.VirtualAddressesOn(network))
+            foreach (var service in reachable.GetVirtualAddresses(network))
             {
                 all.Add(service);
                 callers.AddRange(strangers.Select(a => $"{a}").Prepend($"{reachable.Subnet}").Select(from => (from, service.Address)));
@@ -40,7 +40,7 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
     {
         foreach (var service in All)
         {
-            script.Append($"  chain {ChainOf(service)} {{\n");
+            script.Append($"  chain {GetChainName(service)} {{\n");
             if (service.Backends.Count > 0)
                 script.Append($"    {mark} {service.Translations.First()}\n");
             script.Append("  }\n");
@@ -49,7 +49,7 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
         script.Append($$"""
               map virtual_services {
                 type ipv4_addr : verdict
-                elements = { {{string.Join(", ", All.Select(s => $"{s.Address} : jump {ChainOf(s)}"))}} }
+                elements = { {{string.Join(", ", All.Select(s => $"{s.Address} : jump {GetChainName(s)}"))}} }
               }
               chain virtual {
                 ip daddr vmap @virtual_services
@@ -74,10 +74,10 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
 
     private const string ChainPrefix = "to_";
 
-    private static string ChainOf(ServiceVirtualAddress service) => ChainPrefix + $"{service.Address}".Replace('.', '_');
+    private static string GetChainName(ServiceVirtualAddress service) => ChainPrefix + $"{service.Address}".Replace('.', '_');
 
     /// <returns>The virtual address of a chain; null for other chains.</returns>
-    public static string? AddressOf(string chain) => chain.StartsWith(ChainPrefix, StringComparison.Ordinal) ? chain[ChainPrefix.Length..].Replace('_', '.') : null;
+    public static string? ParseChainAddress(string chain) => chain.StartsWith(ChainPrefix, StringComparison.Ordinal) ? chain[ChainPrefix.Length..].Replace('_', '.') : null;
 }
 
 /// <summary>A service's virtual IP address and its backends.</summary>
@@ -91,7 +91,7 @@ internal sealed record ServiceVirtualAddress(IPAddress Address, IReadOnlyList<IP
     /// </summary>
     public IEnumerable<string> Translations =>
     [
-        .. Backends.Count > 1 ? [$"dnat to {NftablesScriptBuilder.InTurn([.. Backends.Select(b => $"{b}")])}"] : Array.Empty<string>(),
+        .. Backends.Count > 1 ? [$"dnat to {NftablesScriptBuilder.FormatRoundRobin([.. Backends.Select(b => $"{b}")])}"] : Array.Empty<string>(),
         .. Backends.Take(1).Select(first => $"dnat to {first}"),
     ];
 }

@@ -12,7 +12,7 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
     private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(50);
 
     /// <exception cref="OperationCanceledException">The probe timed out, and its process was killed.</exception>
-    public async Task<ProbeResult> AskAsync(CreateExecRequest command, string container, CancellationToken ct)
+    public async Task<ProbeResult> ExecuteAsync(CreateExecRequest command, string container, CancellationToken ct)
     {
         var exec = await engine.Execs.CreateAsync(container, command, ct);
         try
@@ -20,7 +20,7 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
             await using var session = await engine.Execs.StartAsync(exec, tty: false, ct);
             var output = await ReadAsync(session, ct);
             var details = await engine.Execs.InspectAsync(exec, ct);
-            return details.ExitCode == 0 ? ProbeResult.Passed : ProbeResult.Failed($"Exit code {details.ExitCode}\n{output}".Trim());
+            return details.ExitCode == 0 ? ProbeResult.Passed : ProbeResult.CreateFailed($"Exit code {details.ExitCode}\n{output}".Trim());
         }
         catch (OperationCanceledException)
         {
@@ -33,7 +33,7 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
     private static async Task<string> ReadAsync(ExecProcessConnection session, CancellationToken ct)
     {
         var kept = new MemoryStream();
-        await foreach (var frame in session.OutputAsync(ct))
+        await foreach (var frame in session.ReadOutputAsync(ct))
         {
             var room = ProbeResult.OutputLimitBytes - (int)kept.Length;
             kept.Write(frame.Bytes.Span[..Math.Min(room, frame.Bytes.Length)]);

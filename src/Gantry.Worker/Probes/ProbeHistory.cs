@@ -21,7 +21,7 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
     public TimeSpan? CountedAt { get; init; }
 
     /// <param name="age">How long the container's process had been running when the result came.</param>
-    public ProbeHistory After(ProbeResult answer, HealthProbe probe, TimeSpan age)
+    public ProbeHistory WithResult(ProbeResult answer, HealthProbe probe, TimeSpan age)
     {
         if (answer.HasPassed is not { } hasPassed)
             return this;
@@ -37,7 +37,7 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
     /// <summary>How long to wait before the next probe.</summary>
     public TimeSpan Pause(HealthProbe probe, TimeSpan age)
     {
-        var interval = IntervalOf(probe);
+        var interval = GetInterval(probe);
         if (Health != TaskHealth.Starting)
             return interval;
 
@@ -52,14 +52,14 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
     // for each interval does.
     private bool IsForgiven(HealthProbe probe, TimeSpan age) => Health == TaskHealth.Starting && age < GetNextCountedAge(probe);
 
-    private TimeSpan GetNextCountedAge(HealthProbe probe) => CountedAt + IntervalOf(probe) ?? GraceOf(probe);
+    private TimeSpan GetNextCountedAge(HealthProbe probe) => CountedAt + GetInterval(probe) ?? GetGracePeriod(probe);
 
     // The engine's health checks start after one interval; probing earlier must not count against a container.
-    private static TimeSpan GraceOf(HealthProbe probe)
+    private static TimeSpan GetGracePeriod(HealthProbe probe)
     {
-        var interval = IntervalOf(probe);
+        var interval = GetInterval(probe);
         return probe.StartPeriod > interval ? probe.StartPeriod : interval;
     }
 
-    private static TimeSpan IntervalOf(HealthProbe probe) => probe.Interval is { Ticks: > 0 } interval ? interval : DefaultInterval;
+    private static TimeSpan GetInterval(HealthProbe probe) => probe.Interval is { Ticks: > 0 } interval ? interval : DefaultInterval;
 }

@@ -40,36 +40,36 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
         {
             return probe.Kind switch
             {
-                HealthProbeType.Command => await _commands.AskAsync(new CreateExecRequest(probe.Command ?? []), container.Id, either.Token),
-                HealthProbeType.Unrecognized => ProbeResult.Failed("The worker on this node does not support this type of probe. Upgrade Gantry on the node."),
-                HealthProbeType.Http or HealthProbeType.Tcp when address is null => ProbeResult.Failed("The container has no IP address on its network yet."),
-                HealthProbeType.Http => await HttpAsync(probe, address ?? "", either.Token),
-                HealthProbeType.Tcp => await TcpAsync(probe, address ?? "", either.Token),
+                HealthProbeType.Command => await _commands.ExecuteAsync(new CreateExecRequest(probe.Command ?? []), container.Id, either.Token),
+                HealthProbeType.Unrecognized => ProbeResult.CreateFailed("The worker on this node does not support this type of probe. Upgrade Gantry on the node."),
+                HealthProbeType.Http or HealthProbeType.Tcp when address is null => ProbeResult.CreateFailed("The container has no IP address on its network yet."),
+                HealthProbeType.Http => await ProbeHttpAsync(probe, address ?? "", either.Token),
+                HealthProbeType.Tcp => await ProbeTcpAsync(probe, address ?? "", either.Token),
                 _ => throw new ArgumentOutOfRangeException(nameof(probe), probe.Kind, "Unexpected type of probe."),
             };
         }
         catch (OperationCanceledException) when (due.IsCancellationRequested && !ct.IsCancellationRequested)
         {
-            return ProbeResult.Failed($"No response within {timeout.TotalSeconds:0.###} s.");
+            return ProbeResult.CreateFailed($"No response within {timeout.TotalSeconds:0.###} s.");
         }
         catch (EngineException away) when (away.Failure is EngineFailureReason.Unreachable or EngineFailureReason.DeadlinePassed)
         {
-            return ProbeResult.Unknown(away.Message);
+            return ProbeResult.CreateUnknown(away.Message);
         }
         catch (EngineException ex) when (ex.IsConflict)
         {
             // The container is paused or has ended, and the event has not arrived yet.
-            return ProbeResult.Unknown(ex.Message);
+            return ProbeResult.CreateUnknown(ex.Message);
         }
         catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or EngineException or UriFormatException)
         {
-            return ProbeResult.Failed(failure.Message);
+            return ProbeResult.CreateFailed(failure.Message);
         }
     }
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<ProbeResult> HttpAsync(HealthProbe probe, string address, CancellationToken ct)
+    private async Task<ProbeResult> ProbeHttpAsync(HealthProbe probe, string address, CancellationToken ct)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{address}:{probe.Port}{probe.Path}"));
         request.Headers.ConnectionClose = true;
@@ -77,10 +77,10 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
         using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
         if ((int)answer.StatusCode is >= 200 and < 400)
             return ProbeResult.Passed;
-        return ProbeResult.Failed($"HTTP {(int)answer.StatusCode} {answer.ReasonPhrase}\n{await BeginningAsync(answer, ct)}".Trim());
+        return ProbeResult.CreateFailed($"HTTP {(int)answer.StatusCode} {answer.ReasonPhrase}\n{await ReadBodyPrefixAsync(answer, ct)}".Trim());
     }
 
-    private static async Task<string> BeginningAsync(HttpResponseMessage answer, CancellationToken ct)
+    private static async Task<string> ReadBodyPrefixAsync(HttpResponseMessage answer, CancellationToken ct)
     {
         await using var body = await answer.Content.ReadAsStreamAsync(ct);
         var bytes = new byte[ProbeResult.OutputLimitBytes];
@@ -88,7 +88,7 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
         return Encoding.UTF8.GetString(bytes, 0, count);
     }
 
-    private static async Task<ProbeResult> TcpAsync(HealthProbe probe, string address, CancellationToken ct)
+    private static async Task<ProbeResult> ProbeTcpAsync(HealthProbe probe, string address, CancellationToken ct)
     {
         var target = new IPEndPoint(IPAddress.Parse(address), probe.Port);
         using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -106,12 +106,12 @@ internal sealed record ProbeResult(bool? HasPassed, string Output)
 
     public static readonly ProbeResult Passed = new(HasPassed: true, "");
 
-    public static ProbeResult Failed(string output) => new(HasPassed: false, Cut(output));
+    public static ProbeResult CreateFailed(string output) => new(HasPassed: false, Truncate(output));
 
-    public static ProbeResult Unknown(string reason) => new(HasPassed: null, Cut(reason));
+    public static ProbeResult CreateUnknown(string reason) => new(HasPassed: null, Truncate(reason));
 
     // Cutting within a character leaves a replacement character at the end.
-    private static string Cut(string text) => Encoding.UTF8.GetByteCount(text) <= OutputLimitBytes
+    private static string Truncate(string text) => Encoding.UTF8.GetByteCount(text) <= OutputLimitBytes
         ? text
         : Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text), 0, OutputLimitBytes - 3).TrimEnd('\uFFFD');
 }

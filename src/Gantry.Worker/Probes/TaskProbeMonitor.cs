@@ -38,7 +38,7 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
             return;
         }
 
-        Volatile.Write(ref _address, AddressOf(task, container));
+        Volatile.Write(ref _address, FindAddress(task, container));
         _isPaused = container.IsPaused;
         if (container.IsPaused)
             Interlocked.Increment(ref _pauses);
@@ -60,14 +60,14 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
         IReadOnlyList<HealthProbe> probes, ObservedTaskContainer container, Action changed, Task stopped, CancellationToken ct)
     {
         var tallies = probes.Select(_ => ProbeHistory.Initial with { Health = _result?.Health ?? TaskHealth.Starting }).ToArray();
-        var age = Ageing(container);
+        var age = CreateUptimeClock(container);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var loops = Task.WhenAll(probes.Select((probe, index) => LoopAsync(probe, index, stop.Token)).ToList());
+        var loops = Task.WhenAll(probes.Select((probe, index) => RunProbeLoopAsync(probe, index, stop.Token)).ToList());
         await Task.WhenAny(loops, stopped);
         await stop.CancelAsync();
         await loops.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-        async Task LoopAsync(HealthProbe probe, int index, CancellationToken token)
+        async Task RunProbeLoopAsync(HealthProbe probe, int index, CancellationToken token)
         {
             while (!token.IsCancellationRequested)
             {
@@ -85,8 +85,8 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
         {
             lock (_lock)
             {
-                tallies[index] = tallies[index].After(answer, probes[index], age());
-                return Publish(ProbeSummary.Of(tallies));
+                tallies[index] = tallies[index].WithResult(answer, probes[index], age());
+                return Publish(ProbeSummary.Combine(tallies));
             }
         }
     }
@@ -106,14 +106,14 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
 
     // The start time of an adopted container comes from the engine's clock, which is this machine's; from here on the
     // time is monotonic.
-    private Func<TimeSpan> Ageing(ObservedTaskContainer container)
+    private Func<TimeSpan> CreateUptimeClock(ObservedTaskContainer container)
     {
         var begun = time.GetTimestamp();
         var before = _isAdopted && container.StartedAt is { } started && time.GetUtcNow() > started ? time.GetUtcNow() - started : TimeSpan.Zero;
         return () => before + time.GetElapsedTime(begun);
     }
 
-    private static string? AddressOf(AssignedTask task, ObservedTaskContainer container) => task.Container switch
+    private static string? FindAddress(AssignedTask task, ObservedTaskContainer container) => task.Container switch
     {
         { Networks: [var first, ..] } => container.Addresses.FirstOrDefault(a => a.Network == first.Network)?.Address,
         { Namespaces.Network: "host" } => OnHost,
@@ -128,7 +128,7 @@ internal sealed record ProbeSummary(TaskHealth Health, string? Output)
     public static readonly ProbeSummary Starting = new(TaskHealth.Starting, Output: null);
 
     /// <summary>Combines the probes' results. The worst counts: a container is healthy only if all its probes pass. Pure.</summary>
-    public static ProbeSummary Of(IReadOnlyList<ProbeHistory> tallies)
+    public static ProbeSummary Combine(IReadOnlyList<ProbeHistory> tallies)
     {
         var worst = tallies.FirstOrDefault(t => t.Health == TaskHealth.Unhealthy)
             ?? tallies.FirstOrDefault(t => t.Health == TaskHealth.Starting)

@@ -24,9 +24,9 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
     public async Task RunAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
     {
         var first = await ExecFrame.ReadFromAsync(stream, ct);
-        if (first is not { Channel: ExecChannel.Control } || Control(first.Value).Start is not { } start)
+        if (first is not { Channel: ExecChannel.Control } || ParseControlMessage(first.Value).Start is not { } start)
         {
-            await SayAsync(stream, new ExecControlMessage(Error: "The first message of an exec stream must contain the start request."), ct);
+            await SendControlMessageAsync(stream, new ExecControlMessage(Error: "The first message of an exec stream must contain the start request."), ct);
             return;
         }
 
@@ -39,14 +39,14 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
             // An exit code exists only for a command that could not be run, not for a missing container or an engine
             // that is down.
             var isCommand = refused is { Failure: EngineFailureReason.Refused, IsConflict: false, IsNotFound: false };
-            await SayAsync(stream, isCommand ? Refusal(refused.Message) : new ExecControlMessage(Error: refused.Message), ct);
+            await SendControlMessageAsync(stream, isCommand ? ToErrorMessage(refused.Message) : new ExecControlMessage(Error: refused.Message), ct);
         }
     }
 
     private async Task RunAsync(WorkerStreamRequest request, ExecRequest start, Stream stream, CancellationToken ct)
     {
         if (request.TaskId is not { } id || tasks.Find(id) is not { Container.Id: { } container } runner)
-            await SayAsync(stream, new ExecControlMessage(Error: "The task no longer has a container on this node."), ct);
+            await SendControlMessageAsync(stream, new ExecControlMessage(Error: "The task no longer has a container on this node."), ct);
         else
             await (start.Attach ? AttachAsync(runner, container, stream, ct) : ExecAsync(container, start, stream, ct));
     }
@@ -58,24 +58,24 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
         await using var session = await node.Engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);
         if (!runner.TryRelease())
         {
-            await SayAsync(stream, new ExecControlMessage(Error: "The container started before this client attached to it. Read its output with 'gantry logs'."), ct);
+            await SendControlMessageAsync(stream, new ExecControlMessage(Error: "The container started before this client attached to it. Read its output with 'gantry logs'."), ct);
             return;
         }
 
-        await foreach (var output in session.OutputAsync(ct))
-            await FrameOf(output.Source, output.Bytes).WriteToAsync(stream, ct);
-        await SayAsync(stream, new ExecControlMessage(ExitCode: 0), ct);
+        await foreach (var output in session.ReadOutputAsync(ct))
+            await ToFrame(output.Source, output.Bytes).WriteToAsync(stream, ct);
+        await SendControlMessageAsync(stream, new ExecControlMessage(ExitCode: 0), ct);
     }
 
-    private static ExecFrame FrameOf(OutputStreamType source, ReadOnlyMemory<byte> bytes) => new(source == OutputStreamType.StandardError ? ExecChannel.Stderr : ExecChannel.Stdout, bytes);
+    private static ExecFrame ToFrame(OutputStreamType source, ReadOnlyMemory<byte> bytes) => new(source == OutputStreamType.StandardError ? ExecChannel.Stderr : ExecChannel.Stdout, bytes);
 
     private async Task ExecAsync(string container, ExecRequest start, Stream stream, CancellationToken ct)
     {
-        var exec = await node.Engine.Execs.CreateAsync(container, BodyOf(start), ct);
+        var exec = await node.Engine.Execs.CreateAsync(container, ToEngineRequest(start), ct);
         if (start.Detach)
         {
             await node.Engine.Execs.StartDetachedAsync(exec, start.Tty, ct);
-            await SayAsync(stream, new ExecControlMessage(ExitCode: 0), ct);
+            await SendControlMessageAsync(stream, new ExecControlMessage(ExitCode: 0), ct);
             return;
         }
 
@@ -88,7 +88,7 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
         try
         {
             var refusal = "";
-            await foreach (var output in session.OutputAsync(ended.Token))
+            await foreach (var output in session.ReadOutputAsync(ended.Token))
             {
                 if (output.Bytes.Span.StartsWith(RefusalStart))
                 {
@@ -96,11 +96,11 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
                     continue;
                 }
 
-                await FrameOf(output.Source, output.Bytes).WriteToAsync(stream, ended.Token);
+                await ToFrame(output.Source, output.Bytes).WriteToAsync(stream, ended.Token);
             }
 
             var details = await node.Engine.Execs.InspectAsync(exec, ct);
-            await SayAsync(stream, refusal.Length > 0 ? Refusal(refusal) : new ExecControlMessage(ExitCode: details.ExitCode ?? CannotInvoke), ct);
+            await SendControlMessageAsync(stream, refusal.Length > 0 ? ToErrorMessage(refusal) : new ExecControlMessage(ExitCode: details.ExitCode ?? CannotInvoke), ct);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -134,7 +134,7 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
                 continue;
             }
 
-            var control = Control(frame);
+            var control = ParseControlMessage(frame);
             if (control is { Rows: { } rows, Columns: { } columns })
                 await ResizeAsync(exec, columns, rows, ct);
             if (control.StdinEnded && !start.Tty)
@@ -142,7 +142,7 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
         }
     }
 
-    private static ExecControlMessage Refusal(string words)
+    private static ExecControlMessage ToErrorMessage(string words)
     {
         var isMissing = words.Contains("executable file not found", StringComparison.Ordinal) || words.Contains("no such file or directory", StringComparison.Ordinal);
         return new ExecControlMessage(Error: words, ExitCode: isMissing ? NoSuchCommand : CannotInvoke);
@@ -172,7 +172,7 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
         }
     }
 
-    private static CreateExecRequest BodyOf(ExecRequest start) => new(start.Command)
+    private static CreateExecRequest ToEngineRequest(ExecRequest start) => new(start.Command)
     {
         Tty = start.Tty,
         AttachStdin = start.Stdin && !start.Detach,
@@ -183,9 +183,9 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
         Env = start.Environment,
     };
 
-    private static ExecControlMessage Control(ExecFrame frame) =>
+    private static ExecControlMessage ParseControlMessage(ExecFrame frame) =>
         JsonSerializer.Deserialize(frame.Payload.Span, ApiJsonContext.Default.ExecControlMessage) ?? new ExecControlMessage();
 
-    private static ValueTask SayAsync(Stream stream, ExecControlMessage control, CancellationToken ct) =>
+    private static ValueTask SendControlMessageAsync(Stream stream, ExecControlMessage control, CancellationToken ct) =>
         new ExecFrame(ExecChannel.Control, JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage)).WriteToAsync(stream, ct);
 }

@@ -15,7 +15,7 @@ internal sealed partial class ManagerStreamRequestHandler(
     private readonly ConcurrentDictionary<string, Task> _open = new();
     private readonly VolumeStreamHandler _volumes = new(node, time);
 
-    public void Answer(WorkerStreamRequest request, CancellationToken ct) => _open[request.Id] = RunAsync(request, ct);
+    public void Handle(WorkerStreamRequest request, CancellationToken ct) => _open[request.Id] = RunAsync(request, ct);
 
     private async Task RunAsync(WorkerStreamRequest request, CancellationToken ct)
     {
@@ -75,7 +75,7 @@ internal sealed partial class ManagerStreamRequestHandler(
         var problem = "";
         try
         {
-            if (LoginOf(request) is { } login)
+            if (GetRegistryAuth(request) is { } login)
                 await node.Engine.CheckLoginAsync(login, ct);
         }
         catch (EngineException refused)
@@ -90,7 +90,7 @@ internal sealed partial class ManagerStreamRequestHandler(
     {
         try
         {
-            var found = await node.Engine.Images.InspectInRegistryAsync(request.Image ?? "", LoginOf(request), ct);
+            var found = await node.Engine.Images.InspectInRegistryAsync(request.Image ?? "", GetRegistryAuth(request), ct);
             return new ResolvedImage(found.Descriptor.Digest);
         }
         catch (EngineException refused)
@@ -101,8 +101,8 @@ internal sealed partial class ManagerStreamRequestHandler(
         }
     }
 
-    private static EngineRegistryAuth? LoginOf(WorkerStreamRequest request) =>
-        request.Login is { } login ? EngineRegistryAuth.Of(login) : null;
+    private static EngineRegistryAuth? GetRegistryAuth(WorkerStreamRequest request) =>
+        request.Login is { } login ? EngineRegistryAuth.FromLogin(login) : null;
 
     [LoggerMessage(LogLevel.Warning, "A {Kind} stream ended unexpectedly: {Reason}")]
     private partial void LogBroken(WorkerStreamType kind, string reason);

@@ -20,14 +20,14 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
 
     public async Task<NodeNetworkStatus> ReadAsync(CancellationToken ct)
     {
-        var targets = TargetsIn(await ports.ListAsync(ct));
+        var targets = ParseTargets(await ports.ListAsync(ct));
         var routed = await ingress.ReadAsync(ct);
         return new NodeNetworkStatus(
-            await PeersAsync(ct),
+            await ReadPeersAsync(ct),
             [
                 .. from network in routes.Networks
                    where network.Subnet is not null
-                   let view = dns.Names.ViewOf(NetworkSubnetCalculator.GatewayOf(IPNetwork.Parse(network.Subnet ?? ""), network.Gateway))
+                   let view = dns.Names.FindView(NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(network.Subnet ?? ""), network.Gateway))
                    from service in network.Services ?? []
                    let replicas = view?.Find($"tasks.{service.FullName}") ?? []
                    select new ServiceEndpointStatus(
@@ -57,7 +57,7 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
 
     /// <summary>The addresses to which the kernel's table translates each virtual address. Pure.</summary>
     /// <param name="listing">As printed by <c>nft -j</c>; null if there is no table.</param>
-    public static IReadOnlyDictionary<string, IReadOnlyList<string>> TargetsIn(string? listing)
+    public static IReadOnlyDictionary<string, IReadOnlyList<string>> ParseTargets(string? listing)
     {
         var targets = new Dictionary<string, IReadOnlyList<string>>();
         if (listing is null)
@@ -66,30 +66,30 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
         foreach (var item in document.RootElement.GetProperty("nftables").EnumerateArray())
         {
             // Releases of nft nest the map differently; the addresses in the rule are all that it has.
-            if (item.TryGetProperty("rule", out var rule) && ServiceVirtualAddresses.AddressOf(rule.GetProperty("chain").GetString() ?? "") is { } address)
-                targets[address] = [.. Address().Matches(rule.GetProperty("expr").GetRawText()).Select(m => m.Value).Order(StringComparer.Ordinal)];
+            if (item.TryGetProperty("rule", out var rule) && ServiceVirtualAddresses.ParseChainAddress(rule.GetProperty("chain").GetString() ?? "") is { } address)
+                targets[address] = [.. AddressRegex().Matches(rule.GetProperty("expr").GetRawText()).Select(m => m.Value).Order(StringComparer.Ordinal)];
         }
 
         return targets;
     }
 
-    private async Task<IReadOnlyList<MeshPeer>> PeersAsync(CancellationToken ct)
+    private async Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(CancellationToken ct)
     {
         if (mesh.Link is not { } link)
             return [];
         var dump = link.Plan.IsEncrypted ? await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["show", link.Interface, "dump"], "", ct) : null;
         var known = (dump?.Output ?? "").Split('\n').Select(line => line.Split('\t')).Where(fields => fields.Length > 6).ToDictionary(fields => fields[0]);
-        var mtu = await MeshInterface.MtuAsync(link.Interface, ct);
+        var mtu = await MeshInterface.ReadMtuAsync(link.Interface, ct);
         return await Task.WhenAll(link.Plan.Others.Select(async node =>
         {
-            var roundTrip = await RoundTripAsync(NodeSubnetCalculator.OwnAddress(IPNetwork.Parse(node.Range)), ct);
+            var roundTrip = await MeasureRoundTripAsync(NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range)), ct);
             return known.GetValueOrDefault(node.PublicKey ?? "") is [_, _, var endpoint, _, var handshake, var received, var sent, ..]
-                ? new MeshPeer(node.Name, endpoint, TimeOf(handshake), Number(received), Number(sent), roundTrip, mtu)
+                ? new MeshPeer(node.Name, endpoint, ParseTime(handshake), ParseNumber(received), ParseNumber(sent), roundTrip, mtu)
                 : new MeshPeer(node.Name, null, null, 0, 0, roundTrip, mtu);
         }));
     }
 
-    private static async Task<double?> RoundTripAsync(IPAddress address, CancellationToken ct)
+    private static async Task<double?> MeasureRoundTripAsync(IPAddress address, CancellationToken ct)
     {
         try
         {
@@ -104,10 +104,10 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
         }
     }
 
-    private static DateTimeOffset? TimeOf(string seconds) => Number(seconds) is > 0 and var at ? DateTimeOffset.FromUnixTimeSeconds(at) : null;
+    private static DateTimeOffset? ParseTime(string seconds) => ParseNumber(seconds) is > 0 and var at ? DateTimeOffset.FromUnixTimeSeconds(at) : null;
 
-    private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+    private static long ParseNumber(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 
     [GeneratedRegex(@"\b\d{1,3}(\.\d{1,3}){3}\b")]
-    private static partial Regex Address();
+    private static partial Regex AddressRegex();
 }

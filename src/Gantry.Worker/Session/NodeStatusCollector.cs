@@ -27,8 +27,8 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
     /// <summary>Builds the report without the current load, which is read when the report is sent.</summary>
     public async Task<NodeReport> ReportAsync(NodeId id, CancellationToken ct)
     {
-        var facts = await FactsAsync(ct);
-        var (asked, askedVolumes) = (AskAsync(node.Networks.SurveyAsync, ct), AskAsync(node.Volumes.SurveyAsync, ct));
+        var facts = await GetPropertiesAsync(ct);
+        var (asked, askedVolumes) = (QueryEngineAsync(node.Networks.GetInventoryAsync, ct), QueryEngineAsync(node.Volumes.GetInventoryAsync, ct));
         var (networks, volumes) = (await asked, await askedVolumes);
         return new NodeReport(id, facts, NodeResourceUsage.None, engine.Problem)
         {
@@ -43,7 +43,7 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
 
     public NodeReport WithUsage(NodeReport report) => report with
     {
-        Usage = usage() with { DiskUsedBytes = _known is { } known ? HostDiskUsageReader.UsedBytes(known.Folder) : 0 },
+        Usage = usage() with { DiskUsedBytes = _known is { } known ? HostDiskUsageReader.GetUsedBytes(known.Folder) : 0 },
         Tasks = tasks(),
     };
 
@@ -51,7 +51,7 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
     /// Queries the engine once, and again after it was restarted. While it is down the last facts remain, at first
     /// unknown.
     /// </summary>
-    public async Task<ReportedNodeProperties> FactsAsync(CancellationToken ct)
+    public async Task<ReportedNodeProperties> GetPropertiesAsync(CancellationToken ct)
     {
         var lost = engine.Lost;
         if (_known is { } known && (known.Lost == lost || engine.Problem is not null))
@@ -61,16 +61,16 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
             patience.CancelAfter(AskedWithin);
         try
         {
-            var version = await node.Engine.VersionAsync(patience.Token);
-            var info = await node.Engine.InfoAsync(patience.Token);
+            var version = await node.Engine.GetVersionAsync(patience.Token);
+            var info = await node.Engine.GetInfoAsync(patience.Token);
             var folder = Directory.Exists(info.DockerRootDir) ? info.DockerRootDir : "/";
             var facts = new ReportedNodeProperties(
-                info.OsType ?? "linux", ArchitectureOf(info.Architecture), version.Version, version.ApiVersion, info.Cpus, info.MemTotal, new DriveInfo(folder).TotalSize)
+                info.OsType ?? "linux", NormalizeArchitecture(info.Architecture), version.Version, version.ApiVersion, info.Cpus, info.MemTotal, new DriveInfo(folder).TotalSize)
             {
-                EngineLabels = NodePropertiesMapper.LabelsOf(info),
-                GenericResources = NodePropertiesMapper.ResourcesOf(info),
+                EngineLabels = NodePropertiesMapper.ParseLabels(info),
+                GenericResources = NodePropertiesMapper.ParseResources(info),
                 Kernel = info.KernelVersion ?? "",
-                Gpus = NodePropertiesMapper.GpusOf(info, NodePropertiesMapper.DriverFolder),
+                Gpus = NodePropertiesMapper.CountGpus(info, NodePropertiesMapper.DriverFolder),
             };
             return WithAddresses(new CachedNodeProperties(facts, folder, lost));
         }
@@ -98,10 +98,10 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
         return known.Facts;
     }
 
-    public async Task<IReadOnlyList<string>?> ForeignRangesAsync(CancellationToken ct) => (await AskAsync(node.Networks.SurveyAsync, ct))?.ForeignRanges;
+    public async Task<IReadOnlyList<string>?> GetForeignRangesAsync(CancellationToken ct) => (await QueryEngineAsync(node.Networks.GetInventoryAsync, ct))?.ForeignRanges;
 
     /// <returns>Null if the engine does not respond soon.</returns>
-    private async Task<T?> AskAsync<T>(Func<CancellationToken, Task<T>> ask, CancellationToken ct)
+    private async Task<T?> QueryEngineAsync<T>(Func<CancellationToken, Task<T>> ask, CancellationToken ct)
         where T : class
     {
         if (engine.Problem is not null)
@@ -123,7 +123,7 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
     }
 
     // The engine uses the kernel's architecture names here and the images' names everywhere else.
-    private static string ArchitectureOf(string? kernel) => kernel switch
+    private static string NormalizeArchitecture(string? kernel) => kernel switch
     {
         "x86_64" => "amd64",
         "aarch64" => "arm64",

@@ -18,15 +18,15 @@ internal sealed class TaskLogStream(TaskRunnerContext node, NodeTaskReconciler t
 
         var task = runner.Wanted;
         var name = task.Slot > 0 ? $"{task.Stack}_{task.Service}.{task.Slot}" : $"{task.Stack}_{task.Service}.{task.Id.Value.Shown}";
-        var frames = node.Engine.Containers.LogsAsync(
-            runner.Container?.Id ?? task.ContainerName, QueryOf(request.Logs ?? new TaskLogOptions()), ct);
+        var frames = node.Engine.Containers.ReadLogsAsync(
+            runner.Container?.Id ?? task.ContainerName, ToQuery(request.Logs ?? new TaskLogOptions()), ct);
         var batch = new ArrayBufferWriter<byte>();
         try
         {
             await foreach (var lines in LogLineAssembler.ReadAsync(frames, task.Container.Tty, ct))
             {
                 foreach (var line in lines)
-                    Write(new LogLine(name, NameOf(line.Source), line.At, line.Text), batch);
+                    Write(new LogLine(name, GetStreamName(line.Source), line.At, line.Text), batch);
                 await SendAsync(batch, stream, ct);
             }
         }
@@ -42,14 +42,14 @@ internal sealed class TaskLogStream(TaskRunnerContext node, NodeTaskReconciler t
         }
     }
 
-    private static ContainerLogQuery QueryOf(TaskLogOptions range) => new(
+    private static ContainerLogQuery ToQuery(TaskLogOptions range) => new(
         range.Follow,
         range.Since is { } since ? EngineTimestamp.From(since) : null,
         range.Until is { } until ? EngineTimestamp.From(until) : null,
         range.Tail,
         Timestamps: true);
 
-    private static string NameOf(OutputStreamType source) => source == OutputStreamType.StandardError ? "stderr" : "stdout";
+    private static string GetStreamName(OutputStreamType source) => source == OutputStreamType.StandardError ? "stderr" : "stdout";
 
     private static void Write(LogLine line, ArrayBufferWriter<byte> batch)
     {

@@ -30,7 +30,7 @@ internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, 
                where container is { Phase: ContainerPhase.Running }
                let usage = reader.Read(container.Pid, container.Id)
                where usage is not null
-               let sample = samples.GetValueOrDefault(container.Id) ?? ReadingOf(container)
+               let sample = samples.GetValueOrDefault(container.Id) ?? ReadUsage(container)
                where sample is not null
                select new TaskResourceUsage(
                    runner.Id.ToString(),
@@ -46,7 +46,7 @@ internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, 
     }
 
     /// <summary>Load per task at the last sample, as heartbeats send it.</summary>
-    public IReadOnlyList<TaskCgroupUsage> Loads()
+    public IReadOnlyList<TaskCgroupUsage> GetLoads()
     {
         var samples = _samples;
         return
@@ -65,7 +65,7 @@ internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, 
         var next = ImmutableDictionary.CreateBuilder<string, TaskUsageReading>();
         foreach (var container in running().Select(r => r.Container))
         {
-            if (container is { Phase: ContainerPhase.Running } && ReadingOf(container) is { } reading)
+            if (container is { Phase: ContainerPhase.Running } && ReadUsage(container) is { } reading)
                 next[container.Id] = reading;
         }
 
@@ -81,7 +81,7 @@ internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, 
     }
 
     /// <returns>Null if the container has ended.</returns>
-    private TaskUsageReading? ReadingOf(ObservedTaskContainer container)
+    private TaskUsageReading? ReadUsage(ObservedTaskContainer container)
     {
         if (reader.ReadCounters(container.Pid, container.Id, !container.SharesNetwork) is not { } counters)
             return null;
@@ -91,10 +91,10 @@ internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, 
         // Before the second sample: the average since the container's start.
         var (since, span) = earlier is not null ? (earlier.Counters, time.GetElapsedTime(earlier.At, at))
             : (default, container.StartedAt is { } started ? time.GetUtcNow() - started : TimeSpan.Zero);
-        return new TaskUsageReading(counters, at, Share(counters.CpuNanos - since.CpuNanos, span), counters.Io.Since(since.Io).Over(span));
+        return new TaskUsageReading(counters, at, ToCpuShare(counters.CpuNanos - since.CpuNanos, span), counters.Io.Subtract(since.Io).ToRates(span));
     }
 
-    private static double Share(long nanos, TimeSpan span) => span > TimeSpan.Zero ? Math.Max(0, nanos / span.TotalNanoseconds) : 0;
+    private static double ToCpuShare(long nanos, TimeSpan span) => span > TimeSpan.Zero ? Math.Max(0, nanos / span.TotalNanoseconds) : 0;
 
     private sealed record TaskUsageReading(ContainerUsageCounters Counters, long At, double CpuShare, IoRates Io);
 }

@@ -63,14 +63,14 @@ internal sealed partial class WorkerSession(
             var delay = RedialDelay;
             try
             {
-                var facts = await vitals.FactsAsync(stoppingToken);
+                var facts = await vitals.GetPropertiesAsync(stoppingToken);
                 var hello = new WorkerHello(identity.Id, identity.Name, identity.DetectAddress?.Invoke() ?? identity.Address, WorkerProtocolVersion.Oldest, WorkerProtocolVersion.Newest, facts)
                 {
                     Process = identity.Process,
-                    ForeignRanges = await vitals.ForeignRangesAsync(stoppingToken),
+                    ForeignRanges = await vitals.GetForeignRangesAsync(stoppingToken),
                     Mesh = identity.Mesh,
                 };
-                var welcome = await link.HelloAsync(hello, stoppingToken);
+                var welcome = await link.RegisterAsync(hello, stoppingToken);
                 (_term, _earlierVersions, _version) = (welcome.Term, _earlierVersions + _version, 0);
                 contact.HeartbeatEvery = welcome.HeartbeatEvery > TimeSpan.Zero ? welcome.HeartbeatEvery : ManagerContactTracker.DefaultHeartbeat;
                 using var session = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
@@ -101,7 +101,7 @@ internal sealed partial class WorkerSession(
         {
             [ReceiveAsync(session.Token)] = "receiving assignments",
             [ReportAsync(session.Token)] = "reporting tasks",
-            [BeatAsync(session.Token)] = "heartbeats",
+            [RunHeartbeatLoopAsync(session.Token)] = "heartbeats",
             [ReportNodeAsync(session.Token)] = "reporting the node",
             [RemoveVolumesAsync(session.Token)] = "removing volumes",
         };
@@ -120,7 +120,7 @@ internal sealed partial class WorkerSession(
         await foreach (var message in link.ReceiveAsync(identity.Id, ct))
         {
             if (message.Stream is { } request)
-                answers.Answer(request, ct);
+                answers.Handle(request, ct);
             if (message.Assignments is { } assignments)
                 await FollowAsync(assignments, ct);
         }
@@ -136,7 +136,7 @@ internal sealed partial class WorkerSession(
         (_term, _version) = (assignments.Term, assignments.Version);
         var overall = _earlierVersions + _version;
         contact.RecordContact();
-        Model.Faults.Failpoint.Pass("worker.after-assignment");
+        Model.Faults.Failpoint.Hit("worker.after-assignment");
 
         // Apply networks and other requirements before the tasks that need them.
         if (assignments.Networks is { } networks)
@@ -144,7 +144,7 @@ internal sealed partial class WorkerSession(
         if (assignments.Volumes is { } volumes)
             node.Volumes.Assign(volumes);
         if (assignments.ImagesToKeep is { } kept)
-            images.Keep(kept);
+            images.SetRetainedImages(kept);
         _volumesToRemove = assignments.VolumesToRemove ?? _volumesToRemove;
         if (assignments.Ingress is { } routed)
             ingress.Follow(routed, overall);
@@ -160,17 +160,17 @@ internal sealed partial class WorkerSession(
     {
         while (true)
         {
-            await node.Outbox.WhenWaiting().WaitAsync(ct);
-            await Task.WhenAny(node.Outbox.WhenUrgent(), Task.Delay(ReportPeriod, time, ct));
+            await node.Outbox.WaitForReportAsync().WaitAsync(ct);
+            await Task.WhenAny(node.Outbox.WaitForUrgentReportAsync(), Task.Delay(ReportPeriod, time, ct));
             ct.ThrowIfCancellationRequested();
-            var (reports, mark) = node.Outbox.Take();
-            Model.Faults.Failpoint.Pass("worker.before-report");
+            var (reports, mark) = node.Outbox.TakePending();
+            Model.Faults.Failpoint.Hit("worker.before-report");
             await link.ReportAsync(new TaskStatusReport(identity.Id, _term, reports), ct);
             node.Outbox.Acknowledge(mark);
         }
     }
 
-    private async Task BeatAsync(CancellationToken ct)
+    private async Task RunHeartbeatLoopAsync(CancellationToken ct)
     {
         using var timer = new PeriodicTimer(contact.HeartbeatEvery, time);
         var tick = timer.WaitForNextTickAsync(ct).AsTask();
@@ -178,7 +178,7 @@ internal sealed partial class WorkerSession(
         {
             // Read before the version, so that no change is missed: others may wait for this node.
             var (applied, routed) = (routes.AppliedChange, ingress.AppliedChange);
-            var said = await link.HeartbeatAsync(identity.Id, new Heartbeat(_term, Math.Max(0, ingress.AppliedOf(routes.AppliedVersion) - _earlierVersions)), ct);
+            var said = await link.SendHeartbeatAsync(identity.Id, new Heartbeat(_term, Math.Max(0, ingress.GetAppliedVersion(routes.AppliedVersion) - _earlierVersions)), ct);
             contact.RecordContact();
             if (said.HeartbeatEvery is { } every && every > TimeSpan.Zero && every != timer.Period)
                 timer.Period = contact.HeartbeatEvery = every;

@@ -13,11 +13,11 @@ internal sealed class ClientAttachGate(TimeProvider time)
     private long? _since;
     private bool _isOpen;
 
-    /// <summary>Whether the last <see cref="DesiredOf"/> held the container back: it must be asked again, although nothing changes.</summary>
+    /// <summary>Whether the last <see cref="GetDesiredState"/> held the container back: it must be asked again, although nothing changes.</summary>
     public bool IsHolding { get; private set; }
 
     /// <summary>The state that the runner may go to now.</summary>
-    public DesiredTaskState DesiredOf(AssignedTask task, ObservedTaskContainer? container)
+    public DesiredTaskState GetDesiredState(AssignedTask task, ObservedTaskContainer? container)
     {
         lock (_lock)
         {

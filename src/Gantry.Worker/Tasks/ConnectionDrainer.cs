@@ -30,7 +30,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
         if (container is not { Phase: ContainerPhase.Running, Addresses.Count: > 0, Pid: > 0 })
             return;
         var since = time.GetTimestamp();
-        while (wanted().DrainFor > TimeSpan.Zero && GetsClients(wanted(), container) && time.GetElapsedTime(since) < LongestWithdrawal)
+        while (wanted().DrainFor > TimeSpan.Zero && ReceivesTraffic(wanted(), container) && time.GetElapsedTime(since) < LongestWithdrawal)
             await Task.Delay(CheckPeriod, time, ct);
         if (!await IsIdleAsync(wanted, container, ct))
             node.ForgetConnections(container.Addresses);
@@ -47,7 +47,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
 
             // Reading thousands of closed connections takes long, and one that opens meanwhile is not seen: look twice.
             var now = time.GetTimestamp();
-            if (GetsClients(wanted(), container) || node.ConnectionsOf(container.Pid) > 0)
+            if (ReceivesTraffic(wanted(), container) || node.ConnectionsOf(container.Pid) > 0)
                 idleSince = null;
             else if (idleSince is { } first && time.GetElapsedTime(first, now) >= LastClients && IsStillIdle(container))
                 return true;
@@ -58,7 +58,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
         return false;
     }
 
-    private bool GetsClients(AssignedTask task, ObservedTaskContainer container) => task.IsAnnounced || node.Published.Contains(container.Addresses) == true;
+    private bool ReceivesTraffic(AssignedTask task, ObservedTaskContainer container) => task.IsAnnounced || node.Published.Contains(container.Addresses) == true;
 
     // In this order: a client that is answered while the kernel's flows are read is no longer connecting, but has a socket.
     private bool IsStillIdle(ObservedTaskContainer container) => !node.ForgetConnections(container.Addresses) && node.ConnectionsOf(container.Pid) == 0;

@@ -15,9 +15,9 @@ internal sealed partial class ContainerCreator(TaskRunnerContext node, ILogger l
     public async Task<(string Id, IReadOnlyList<string> Warnings)> CreateAsync(
         AssignedTask task, string name, string image, Dictionary<string, string> labels, CancellationToken ct)
     {
-        var networks = await node.Networks.AddressedAsync(task.Container.Networks, ct);
+        var networks = await node.Networks.AssignAddressesAsync(task.Container.Networks, ct);
         task = task with { Container = task.Container with { Networks = networks } };
-        var body = ContainerCreateRequestBuilder.For(task, node.ClusterId, image, Resolvers(task)) with { Labels = labels };
+        var body = ContainerCreateRequestBuilder.Build(task, node.ClusterId, image, GetResolvers(task)) with { Labels = labels };
         string id;
         IReadOnlyList<string> warnings = [];
         try
@@ -45,7 +45,7 @@ internal sealed partial class ContainerCreator(TaskRunnerContext node, ILogger l
         var existing = await node.Engine.Containers.InspectAsync(name, ct);
         var labels = existing.Config.Labels ?? new Dictionary<string, string>();
         var isOurs = labels.GetValueOrDefault(GantryObjectLabels.Cluster) == node.ClusterId
-            && (GantryObjectLabels.TaskOf(labels) ?? GantryObjectLabels.TaskOf(labels, GantryObjectLabels.InitForTask)) == task.Id;
+            && (GantryObjectLabels.FindTaskId(labels) ?? GantryObjectLabels.FindTaskId(labels, GantryObjectLabels.InitForTask)) == task.Id;
         return isOurs ? existing.Id : throw taken;
     }
 
@@ -53,7 +53,7 @@ internal sealed partial class ContainerCreator(TaskRunnerContext node, ILogger l
     {
         try
         {
-            await node.Engine.Networks.ConnectAsync(attachment.Network, container, ContainerCreateRequestBuilder.FurtherEndpoint(attachment), ct);
+            await node.Engine.Networks.ConnectAsync(attachment.Network, container, ContainerCreateRequestBuilder.BuildAdditionalEndpoint(attachment), ct);
         }
         catch (EngineException joined) when (joined.Failure == EngineFailureReason.Refused && joined.Reason.Contains("already exists in network", StringComparison.Ordinal))
         {
@@ -61,8 +61,8 @@ internal sealed partial class ContainerCreator(TaskRunnerContext node, ILogger l
         }
     }
 
-    private List<string> Resolvers(AssignedTask task) =>
-        [.. task.Container.Networks.Select(n => node.Networks.GatewayOf(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];
+    private List<string> GetResolvers(AssignedTask task) =>
+        [.. task.Container.Networks.Select(n => node.Networks.FindGateway(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];
 
     // The engine accepted a setting but ignores it: a limit that this kernel does not support, for example.
     [LoggerMessage(LogLevel.Warning, "Docker created {Container} with a warning: {Warning}")]

@@ -53,7 +53,7 @@ internal sealed partial class ContainerExitWatcher : IDisposable
         List<(SafeFileHandle Process, Action Ended)> watched = [];
         while (!_isOver)
         {
-            PollDescriptor[] requests = [PollDescriptor.For(_woken.SafePipeHandle), .. watched.Select(w => PollDescriptor.For(w.Process))];
+            PollDescriptor[] requests = [PollDescriptor.FromHandle(_woken.SafePipeHandle), .. watched.Select(w => PollDescriptor.FromHandle(w.Process))];
             _ = Poll(requests, (nuint)requests.Length, milliseconds: -1);
             if (requests[0].Happened != 0)
                 _woken.ReadByte();
@@ -84,6 +84,6 @@ internal sealed partial class ContainerExitWatcher : IDisposable
     [StructLayout(LayoutKind.Sequential)]
     private record struct PollDescriptor(int Descriptor, short Wanted, short Happened)
     {
-        public static PollDescriptor For(SafeHandle open) => new((int)open.DangerousGetHandle(), Readable, Happened: 0);
+        public static PollDescriptor FromHandle(SafeHandle open) => new((int)open.DangerousGetHandle(), Readable, Happened: 0);
     }
 }

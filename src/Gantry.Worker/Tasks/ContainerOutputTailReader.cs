@@ -22,7 +22,7 @@ internal static class ContainerOutputTailReader
         var lines = new List<OutputLine>();
         try
         {
-            var frames = engine.Containers.LogsAsync(container, new ContainerLogQuery(Tail: Lines, Timestamps: true), either.Token);
+            var frames = engine.Containers.ReadLogsAsync(container, new ContainerLogQuery(Tail: Lines, Timestamps: true), either.Token);
             await foreach (var next in LogLineAssembler.ReadAsync(frames, tty, either.Token))
                 lines.AddRange(next);
         }

@@ -10,7 +10,7 @@ internal sealed class ContainerStartLimiter(int atOnce) : IDisposable
     private readonly SemaphoreSlim _free = new(atOnce);
 
     /// <returns>Dispose it to end the turn.</returns>
-    public async Task<IDisposable> TakeAsync(CancellationToken ct)
+    public async Task<IDisposable> AcquireAsync(CancellationToken ct)
     {
         await _free.WaitAsync(ct);
         return new StartPermit(_free);

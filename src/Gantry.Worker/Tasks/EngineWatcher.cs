@@ -41,7 +41,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
 
     private async Task ListenAsync(CancellationToken ct)
     {
-        var filter = EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={node.ClusterId}").And("type", "container");
+        var filter = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={node.ClusterId}").With("type", "container");
         while (!ct.IsCancellationRequested)
         {
             try
@@ -50,9 +50,9 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
                 // the engine keeps only the last 256, and none from before its own start.
                 node.Networks.Forget();
                 await tasks.PostAsync(new NodeTaskReconcilerMessage.Resync(), ct);
-                await foreach (var happened in node.Engine.EventsAsync(filter, since: null, ct))
+                await foreach (var happened in node.Engine.WatchEventsAsync(filter, since: null, ct))
                 {
-                    if (ChangesState(happened.Action) && GantryObjectLabels.TaskOf(happened.Actor.Attributes) is { } id)
+                    if (IsStateChange(happened.Action) && GantryObjectLabels.FindTaskId(happened.Actor.Attributes) is { } id)
                         await tasks.PostAsync(new NodeTaskReconcilerMessage.ContainerChanged(id), ct);
                 }
             }
@@ -85,7 +85,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
     }
 
     // Our own creates and starts were already handled; execs and top change nothing.
-    private static bool ChangesState(string action) =>
+    private static bool IsStateChange(string action) =>
         action is "die" or "destroy" or "oom" or "pause" or "unpause" || action.StartsWith("health_status", StringComparison.Ordinal);
 
     private async Task PingAsync(CancellationToken ct)

@@ -23,14 +23,14 @@ internal static class InboundConnectionCounter
     private const int LettersOfV4 = 8;
 
     /// <returns>0 if the process cannot be seen.</returns>
-    public static int Of(int pid) => pid <= 0 ? 0 : In([.. Read($"/proc/{pid}/net/tcp"), .. Read($"/proc/{pid}/net/tcp6")]);
+    public static int Count(int pid) => pid <= 0 ? 0 : CountInTable([.. Read($"/proc/{pid}/net/tcp"), .. Read($"/proc/{pid}/net/tcp6")]);
 
     /// <param name="table">Lines such as <c>0: 0100007F:1F90 00000000:0000 0A …</c>; the heading is ignored.</param>
-    public static int In(IEnumerable<string> table)
+    public static int CountInTable(IEnumerable<string> table)
     {
         var sockets = table.Select(line => line.Split(' ', 5, StringSplitOptions.RemoveEmptyEntries)).Where(fields => fields.Length > 3).ToList();
-        var listening = sockets.Where(s => s[3] == Listening).Select(s => PortOf(s[1])).ToHashSet();
-        return sockets.Count(s => !Ended.Contains(s[3]) && listening.Contains(PortOf(s[1])) && !IsLoopback(s[2]));
+        var listening = sockets.Where(s => s[3] == Listening).Select(s => ParsePort(s[1])).ToHashSet();
+        return sockets.Count(s => !Ended.Contains(s[3]) && listening.Contains(ParsePort(s[1])) && !IsLoopback(s[2]));
     }
 
     private static string[] Read(string path)
@@ -46,7 +46,7 @@ internal static class InboundConnectionCounter
         }
     }
 
-    private static int PortOf(string endpoint) =>
+    private static int ParsePort(string endpoint) =>
         int.TryParse(endpoint.AsSpan(endpoint.IndexOf(':', StringComparison.Ordinal) + 1), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var port) ? port : -1;
 
     private static bool IsLoopback(string endpoint)

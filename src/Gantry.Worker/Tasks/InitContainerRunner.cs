@@ -48,7 +48,7 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
     {
         if (task.Container.PreStart.Count == 0)
             return;
-        foreach (var container in await node.Engine.Containers.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.InitForTask}={task.Id}"), all: true, ct))
+        foreach (var container in await node.Engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.InitForTask}={task.Id}"), all: true, ct))
         {
             await node.Engine.Containers.StopAsync(container.Id, task.Container.EffectiveStopGracePeriod, ct);
             await node.Engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, ct);
@@ -69,7 +69,7 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
             VolumesFrom = task.ContainerName,
             Mounts = [.. main.Mounts.Where(mount => mount.Type == MountType.Tmpfs)],
             Networks = main.Networks,
-            Namespaces = task.HostContainer is { } host ? namespaces.Joining(host) : namespaces,
+            Namespaces = task.HostContainer is { } host ? namespaces.WithHostContainer(host) : namespaces,
             Dns = main.Dns,
             ExtraHosts = main.ExtraHosts,
             SecurityOpt = main.SecurityOpt,

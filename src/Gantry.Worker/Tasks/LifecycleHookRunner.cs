@@ -22,9 +22,9 @@ internal sealed class LifecycleHookRunner(TaskRunnerContext node, TimeProvider t
             return null;
         foreach (var hook in hooks)
         {
-            var result = await _commands.AskAsync(BodyOf(hook), container.Id, ct);
+            var result = await _commands.ExecuteAsync(ToExecRequest(hook), container.Id, ct);
             if (result.HasPassed != true)
-                return $"{key} '{string.Join(' ', hook.Command)}' failed: {string.Join(": ", result.Output.Split('\n', 2).Select(OneLine)).TrimEnd('.')}.";
+                return $"{key} '{string.Join(' ', hook.Command)}' failed: {string.Join(": ", result.Output.Split('\n', 2).Select(ToSingleLine)).TrimEnd('.')}.";
         }
 
         return null;
@@ -47,9 +47,9 @@ internal sealed class LifecycleHookRunner(TaskRunnerContext node, TimeProvider t
         }
     }
 
-    private static string OneLine(string text) => string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+    private static string ToSingleLine(string text) => string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
 
-    private static CreateExecRequest BodyOf(LifecycleHook hook) => new(hook.Command)
+    private static CreateExecRequest ToExecRequest(LifecycleHook hook) => new(hook.Command)
     {
         User = hook.User,
         WorkingDir = hook.WorkingDir,

@@ -47,7 +47,7 @@ internal sealed partial class NodeTaskReconciler(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         node.Handover.FindDesired = id => Find(id)?.Wanted.Desired;
-        var (ticking, published) = (TickAsync(stoppingToken), FollowPublishedAsync(stoppingToken));
+        var (ticking, published) = (RunResyncTimerAsync(stoppingToken), FollowPublishedAsync(stoppingToken));
         await foreach (var input in _inputs.Reader.ReadAllAsync(stoppingToken))
         {
             var isCompared = false;
@@ -79,10 +79,10 @@ internal sealed partial class NodeTaskReconciler(
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         await base.StopAsync(cancellationToken);
-        await Task.WhenAll(_runners.Values.Select(r => r.Loop).Append(_orphans.WhenDone()));
+        await Task.WhenAll(_runners.Values.Select(r => r.Loop).Append(_orphans.WaitForRemovalsAsync()));
     }
 
-    private async Task TickAsync(CancellationToken ct)
+    private async Task RunResyncTimerAsync(CancellationToken ct)
     {
         using var timer = new PeriodicTimer(ComparePeriod, time);
         while (await timer.WaitForNextTickAsync(ct))
@@ -129,18 +129,18 @@ internal sealed partial class NodeTaskReconciler(
         DropFinished();
         _current = [.. _runners.Values.Select(r => r.Runner)];
         if (input is NodeTaskReconcilerMessage.ContainerStarted or NodeTaskReconcilerMessage.RunnerCompleted)
-            moved(ResolverClients());
+            moved(GetResolverClients());
 
         // Any input may have ended the last container of a network.
         if (_hasFullSet)
-            await node.Networks.RemoveDroppedAsync(NetworksInUse, ct);
+            await node.Networks.RemoveDroppedAsync(GetNetworksInUse, ct);
     }
 
     // A stopped container is still attached to its networks until it is removed.
-    private HashSet<string> NetworksInUse() =>
+    private HashSet<string> GetNetworksInUse() =>
         [.. _runners.Values.Where(r => !r.Runner.IsFinished).SelectMany(r => r.Runner.Wanted.Container.Networks).Select(n => n.Network)];
 
-    private List<DnsClientContainer> ResolverClients() =>
+    private List<DnsClientContainer> GetResolverClients() =>
     [
         .. from runner in _current
            let spec = runner.Wanted.Container
@@ -160,7 +160,7 @@ internal sealed partial class NodeTaskReconciler(
     private async Task ApplyAsync(Assignments assignments, CancellationToken ct)
     {
         if (assignments.Networks is not null)
-            await node.Networks.LearnAsync(ct);
+            await node.Networks.InspectExternalNetworksAsync(ct);
         var containers = assignments.IsFull || !_hasFullSet ? await ListAsync(ct) : null;
         if (assignments.IsFull)
         {
@@ -175,7 +175,7 @@ internal sealed partial class NodeTaskReconciler(
         var continued = assignments.IsFull ? assignments.Tasks.Where(t => _runners.ContainsKey(t.Id)).ToList() : [];
         foreach (var task in assignments.Tasks)
             SetDesired(task, containers, ct);
-        RepeatReports(continued);
+        ResendReports(continued);
         _hasFullSet |= assignments.IsFull;
         if (containers is not null)
             RemoveOrphans(containers, ct);
@@ -183,7 +183,7 @@ internal sealed partial class NodeTaskReconciler(
 
     // Every session begins with a full set. A manager whose store was restored from a copy has lost reports that it had
     // acknowledged. A runner that has not reported since this process started has to look at its container.
-    private void RepeatReports(IEnumerable<AssignedTask> tasks)
+    private void ResendReports(IEnumerable<AssignedTask> tasks)
     {
         foreach (var task in tasks)
         {
@@ -201,7 +201,7 @@ internal sealed partial class NodeTaskReconciler(
             return;
         }
 
-        var runner = new TaskRunner(task, containers?.GetValueOrDefault(task.Id), node, Started, time, log);
+        var runner = new TaskRunner(task, containers?.GetValueOrDefault(task.Id), node, OnTaskStarted, time, log);
 
         // Add the runner before it starts: it must be registered by the time the task is reported as running.
         _current = [.. _current, runner];
@@ -209,7 +209,7 @@ internal sealed partial class NodeTaskReconciler(
     }
 
     // If the inbox is full, this message is dropped: the regular comparison finds the same.
-    private void Started(TaskId id) => _inputs.Writer.TryWrite(new NodeTaskReconcilerMessage.ContainerStarted(id));
+    private void OnTaskStarted(TaskId id) => _inputs.Writer.TryWrite(new NodeTaskReconcilerMessage.ContainerStarted(id));
 
     private async Task RunAsync(TaskRunner runner, CancellationToken ct)
     {
@@ -260,22 +260,22 @@ internal sealed partial class NodeTaskReconciler(
         }
 
         RemoveOrphans(containers, ct);
-        await node.Networks.LearnAsync(ct);
-        await node.Networks.RemoveUnusedAsync(NetworksInUse(), ct);
-        moved(ResolverClients());
+        await node.Networks.InspectExternalNetworksAsync(ct);
+        await node.Networks.RemoveUnusedAsync(GetNetworksInUse(), ct);
+        moved(GetResolverClients());
     }
 
     private async Task<Dictionary<TaskId, ObservedTaskContainer>> ListAsync(CancellationToken ct)
     {
         var views = new Dictionary<TaskId, ObservedTaskContainer>();
         var initContainers = new List<KeyValuePair<TaskId, ObservedTaskContainer>>();
-        var ours = EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={node.ClusterId}");
+        var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={node.ClusterId}");
         foreach (var summary in await node.Engine.Containers.ListAsync(ours, all: true, ct))
         {
-            var view = new ObservedTaskContainer(summary.Id, ObservedTaskContainer.PhaseOf(summary.State));
-            if (GantryObjectLabels.TaskOf(summary.Labels) is { } id)
+            var view = new ObservedTaskContainer(summary.Id, ObservedTaskContainer.ToPhase(summary.State));
+            if (GantryObjectLabels.FindTaskId(summary.Labels) is { } id)
                 views[id] = view;
-            else if (GantryObjectLabels.TaskOf(summary.Labels, GantryObjectLabels.InitForTask) is { } owner)
+            else if (GantryObjectLabels.FindTaskId(summary.Labels, GantryObjectLabels.InitForTask) is { } owner)
                 initContainers.Add(new(owner, view));
         }
 

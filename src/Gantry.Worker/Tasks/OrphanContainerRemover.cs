@@ -32,7 +32,7 @@ internal sealed partial class OrphanContainerRemover(TaskRunnerContext node, ILo
         }
     }
 
-    public Task WhenDone() => Task.WhenAll(_removals.Values);
+    public Task WaitForRemovalsAsync() => Task.WhenAll(_removals.Values);
 
     private async Task RemoveAsync(string container, CancellationToken ct)
     {

@@ -28,7 +28,7 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
         if (!task.NeedsExclusiveStorage)
             return null;
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
-        if (containers.FirstOrDefault(c => GantryObjectLabels.TaskOf(c.Labels) == task.Id) is not { } own)
+        if (containers.FirstOrDefault(c => GantryObjectLabels.FindTaskId(c.Labels) == task.Id) is not { } own)
             return null;
         return (from other in containers
                 where other.Id != own.Id && other.State is "running" or "paused"
@@ -48,7 +48,7 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
     {
         var isSameSlot = ((string[])[GantryObjectLabels.Stack, GantryObjectLabels.Service, GantryObjectLabels.Slot])
             .All(label => own.Labels.GetValueOrDefault(label) == other.Labels.GetValueOrDefault(label));
-        var task = GantryObjectLabels.TaskOf(other.Labels) ?? GantryObjectLabels.TaskOf(other.Labels, GantryObjectLabels.InitForTask);
+        var task = GantryObjectLabels.FindTaskId(other.Labels) ?? GantryObjectLabels.FindTaskId(other.Labels, GantryObjectLabels.InitForTask);
         if (!isSameSlot && task is { } id && FindDesired(id) <= DesiredTaskState.Running)
             return null;
         return own.Mounts.Where(m => m.Writable && (m.Type == "volume" || (isSameSlot && m.Type == "bind")))

@@ -13,19 +13,19 @@ internal static class TaskPlaceholderExpander
     public static async Task<ContainerSpec> FillAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
     {
         var spec = task.Container;
-        var texts = TextsOf(spec).Where(t => t.Contains("{{", StringComparison.Ordinal)).ToList();
+        var texts = GetExpandableTexts(spec).Where(t => t.Contains("{{", StringComparison.Ordinal)).ToList();
         if (texts.Count == 0)
             return spec;
         foreach (var text in texts)
         {
-            if (SwarmPlaceholderExpander.FirstUnknown(text) is { } unknown)
-                throw EngineException.Refused(null, new EngineCallDescription("create the container"), $"unknown template '{unknown}'");
+            if (SwarmPlaceholderExpander.FindFirstUnknown(text) is { } unknown)
+                throw EngineException.CreateRefused(null, new EngineCallDescription("create the container"), $"unknown template '{unknown}'");
         }
 
-        var values = await ValuesAsync(task, self, engine, ct);
+        var values = await GetValuesAsync(task, self, engine, ct);
         var hostname = spec.Hostname is { } template ? SwarmPlaceholderExpander.Expand(template, values) : null;
         if (hostname?.Length > ContainerSpec.LongestHostname)
-            throw EngineException.Refused(null, new EngineCallDescription("create the container"), $"its hostname {hostname} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.LongestHostname}");
+            throw EngineException.CreateRefused(null, new EngineCallDescription("create the container"), $"its hostname {hostname} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.LongestHostname}");
         return spec with
         {
             Hostname = hostname,
@@ -34,17 +34,17 @@ internal static class TaskPlaceholderExpander
         };
     }
 
-    private static IEnumerable<string> TextsOf(ContainerSpec spec) =>
+    private static IEnumerable<string> GetExpandableTexts(ContainerSpec spec) =>
         spec.Environment.Values.Append(spec.Hostname ?? "").Concat(spec.Mounts.Where(IsFilled).Select(m => m.Source ?? ""));
 
     // The manager has expanded the names of volumes.
     private static bool IsFilled(Mount mount) => mount is { Type: MountType.Bind, Source: not null };
 
     /// <returns>The values of <see cref="SwarmPlaceholderExpander.Fields"/>.</returns>
-    public static async Task<IReadOnlyDictionary<string, string>> ValuesAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
+    public static async Task<IReadOnlyDictionary<string, string>> GetValuesAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
     {
-        var info = await engine.InfoAsync(ct);
-        return new Dictionary<string, string>(AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, self.Id, self.Name))
+        var info = await engine.GetInfoAsync(ct);
+        return new Dictionary<string, string>(AssignedTask.GetPlaceholders(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, self.Id, self.Name))
         {
             [SwarmPlaceholderExpander.NodeOs] = info.OsType ?? "",
             [SwarmPlaceholderExpander.NodeArchitecture] = info.Architecture ?? "",

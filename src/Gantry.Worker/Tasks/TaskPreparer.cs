@@ -22,48 +22,48 @@ internal sealed class TaskPreparer(TaskRunnerContext node, ILogger log)
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
     public async Task<PreparedContainer> RunAsync(AssignedTask task, Action<string> progress, Action<string> waiting, CancellationToken ct)
     {
-        RefuseUngranted(task);
+        EnsurePrivilegesGranted(task);
         foreach (var attachment in task.Container.Networks)
             await node.Networks.EnsureAsync(attachment.Network, mustBePlain: task.PlainNetworks?.Contains(attachment.Network) is true, ct);
 
-        foreach (var volume in task.Container.VolumeNames())
+        foreach (var volume in task.Container.GetVolumeNames())
             await node.Volumes.EnsureAsync(volume, mustBePlain: task.PlainVolumes?.Any(name => VolumeNameTemplate.Matches(name, volume)) is true, waiting, ct);
 
         task = task with { Container = await TaskPlaceholderExpander.FillAsync(task, node.Self, node.Engine, ct) };
         task = task with { Container = await node.Files.MountAsync(task, node.Self, node.Engine, ct) };
         if (task.HostContainer is { } host)
-            task = task with { Container = task.Container with { Namespaces = task.Container.Namespaces?.Joining(host), VolumesFrom = VolumesOf(task.Container, host) } };
+            task = task with { Container = task.Container with { Namespaces = task.Container.Namespaces?.WithHostContainer(host), VolumesFrom = ResolveVolumesFrom(task.Container, host) } };
         try
         {
-            return await MakeAsync(task, progress, waiting, ct);
+            return await CreateContainerAsync(task, progress, waiting, ct);
         }
         catch (EngineException gone) when (gone.IsNotFound && gone.Reason.Contains("No such image", StringComparison.Ordinal))
         {
             // Somebody removed the image after it was checked. Try once more, which pulls it.
-            return await MakeAsync(task, progress, waiting, ct);
+            return await CreateContainerAsync(task, progress, waiting, ct);
         }
     }
 
     // The manager checks this on deploy. Check again, so that a service changed by a bug or directly in the store
     // cannot gain root on this node.
-    private static void RefuseUngranted(AssignedTask task)
+    private static void EnsurePrivilegesGranted(AssignedTask task)
     {
-        if (task.GrantedAccess is { } granted && HostPrivilegeDetector.Of(task.Container).Where(p => !granted.Contains(p.Description)).ToList() is { Count: > 0 } fields)
-            throw EngineException.Refused(null, new EngineCallDescription("create the container"), $"it needs access to the node that no user with the role operator has allowed: {Privilege.Text(fields)}. Ask a user with this role to deploy the stack again");
+        if (task.GrantedAccess is { } granted && HostPrivilegeDetector.Detect(task.Container).Where(p => !granted.Contains(p.Description)).ToList() is { Count: > 0 } fields)
+            throw EngineException.CreateRefused(null, new EngineCallDescription("create the container"), $"it needs access to the node that no user with the role operator has allowed: {Privilege.Format(fields)}. Ask a user with this role to deploy the stack again");
     }
 
-    private static string? VolumesOf(ContainerSpec spec, string host) =>
+    private static string? ResolveVolumesFrom(ContainerSpec spec, string host) =>
         spec.VolumesFrom is null ? null : spec.VolumesFrom.EndsWith(":ro", StringComparison.Ordinal) ? $"{host}:ro" : host;
 
-    private async Task<PreparedContainer> MakeAsync(AssignedTask task, Action<string> progress, Action<string> waiting, CancellationToken ct)
+    private async Task<PreparedContainer> CreateContainerAsync(AssignedTask task, Action<string> progress, Action<string> waiting, CancellationToken ct)
     {
         var image = await node.Images.EnsureAsync(task.Image, task.Container, progress, ct, task.ImageContent);
         await node.Images.EnsureAuxiliaryAsync(task.Container, progress, ct);
-        Failpoint.Pass("worker.before-create");
+        Failpoint.Hit("worker.before-create");
         var mounted = task;
         foreach (var path in GetAnonymousPaths(task, image))
             mounted = await MountAnonymousAsync(mounted, path, waiting, ct);
-        var prepared = await node.Volumes.MountAsync(mounted.Container.VolumeNames(), () => MakeAsync(mounted, image, ct), ct);
+        var prepared = await node.Volumes.MountAsync(mounted.Container.GetVolumeNames(), () => CreateContainerAsync(mounted, image, ct), ct);
         return prepared with { Warnings = [.. prepared.Warnings, .. DescribeImageVolumes(task, image)] };
     }
 
@@ -79,14 +79,14 @@ internal sealed class TaskPreparer(TaskRunnerContext node, ILogger log)
         return task with { Container = task.Container with { Mounts = [.. task.Container.Mounts.Where(m => m != mount), mount with { Source = spec.Name }] } };
     }
 
-    private async Task<PreparedContainer> MakeAsync(AssignedTask task, ImageDetails image, CancellationToken ct)
+    private async Task<PreparedContainer> CreateContainerAsync(AssignedTask task, ImageDetails image, CancellationToken ct)
     {
-        var turn = await node.Turns.TakeAsync(ct);
+        var turn = await node.Turns.AcquireAsync(ct);
         try
         {
             var (id, warnings) = await new ContainerCreator(node, log)
-                .CreateAsync(task, task.ContainerName, NameOrId(task, image), GantryObjectLabels.Of(node.ClusterId, task), ct);
-            return new PreparedContainer(id, IdentityOf(task.Image, image), warnings, turn) { ImageContent = ImageContentHash.HashOf(image) };
+                .CreateAsync(task, task.ContainerName, GetImageNameOrId(task, image), GantryObjectLabels.Build(node.ClusterId, task), ct);
+            return new PreparedContainer(id, GetImageIdentity(task.Image, image), warnings, turn) { ImageContent = ImageContentHash.Compute(image) };
         }
         catch
         {
@@ -102,17 +102,17 @@ internal sealed class TaskPreparer(TaskRunnerContext node, ILogger log)
         select $"The image has a volume at {path}, and the service mounts nothing there: each replica keeps its data in a volume of its own, and stays on the node that has it. If the data is not needed, mount a tmpfs at this path.";
 
     // A pinned id has no tag, so lists of containers would show a bare hash. Use the name while it still refers to that image.
-    private static string NameOrId(AssignedTask task, ImageDetails image)
+    private static string GetImageNameOrId(AssignedTask task, ImageDetails image)
     {
-        if (image.RepoTags.Contains(ImageReferenceParser.Familiar(task.Container.Image)))
+        if (image.RepoTags.Contains(ImageReferenceParser.ToFamiliarName(task.Container.Image)))
             return task.Container.Image;
-        return image.RepoDigests.Contains(ImageReferenceParser.Familiar(task.Image)) ? task.Image : image.Id;
+        return image.RepoDigests.Contains(ImageReferenceParser.ToFamiliarName(task.Image)) ? task.Image : image.Id;
     }
 
-    private static string IdentityOf(string reference, ImageDetails image)
+    private static string GetImageIdentity(string reference, ImageDetails image)
     {
-        var name = ImageReferenceParser.NameOf(reference);
-        return image.RepoDigests.FirstOrDefault(d => ImageReferenceParser.NameOf(d) == name) ?? image.Id;
+        var name = ImageReferenceParser.GetRepository(reference);
+        return image.RepoDigests.FirstOrDefault(d => ImageReferenceParser.GetRepository(d) == name) ?? image.Id;
     }
 }
 
@@ -126,6 +126,6 @@ internal sealed record PreparedContainer(string Id, string ImageIdentity, IReadO
     /// <inheritdoc cref="ObservedTaskStatus.ImageContent"/>
     public string? ImageContent { get; init; }
 
-    public ObservedTaskStatus SeenBy(ObservedTaskStatus task) =>
+    public ObservedTaskStatus ApplyTo(ObservedTaskStatus task) =>
         task with { ContainerId = Id, ImageIdentity = ImageIdentity, ImageContent = ImageContent, EngineWarnings = Warnings };
 }

@@ -94,11 +94,11 @@ internal sealed partial class TaskRunner(
 
     public async Task RunAsync(CancellationToken ct)
     {
-        await LoopAsync(ct);
+        await RunLoopAsync(ct);
         await _probes.StopAsync();
     }
 
-    private async Task LoopAsync(CancellationToken ct)
+    private async Task RunLoopAsync(CancellationToken ct)
     {
         var retry = FirstRetry;
         while (!ct.IsCancellationRequested && !IsFinished)
@@ -108,7 +108,7 @@ internal sealed partial class TaskRunner(
                 while (await AdvanceAsync(turn: null, ct))
                     retry = FirstRetry;
                 if (!IsFinished)
-                    await (_client.IsHolding ? _wake.TakeAsync(FirstRetry, time, ct) : _wake.TakeAsync(ct));
+                    await (_client.IsHolding ? _wake.ConsumeAsync(FirstRetry, time, ct) : _wake.ConsumeAsync(ct));
             }
             catch (Exception) when (ct.IsCancellationRequested)
             {
@@ -141,7 +141,7 @@ internal sealed partial class TaskRunner(
             await InspectAsync(ct);
         await _probes.FollowAsync(_wanted, _container, _wake.Signal, ct);
 
-        switch (TaskRunnerStep.Next(_client.DesiredOf(_wanted, _container), _observed.State, _container))
+        switch (TaskRunnerStep.Decide(_client.GetDesiredState(_wanted, _container), _observed.State, _container))
         {
             case TaskRunnerStep.Prepare:
                 using (var made = await PrepareAsync(ct))
@@ -153,20 +153,20 @@ internal sealed partial class TaskRunner(
                 await _drain.RunAsync(() => _wanted, _container, ct);
                 await _hooks.RunBeforeStopAsync(_wanted.Container, _container, ct);
                 await node.Engine.Containers.StopAsync(ContainerKey, _wanted.Container.EffectiveStopGracePeriod, ct);
-                Failpoint.Pass("worker.after-stop");
+                Failpoint.Hit("worker.after-stop");
                 _isStale = true;
                 return true;
             case TaskRunnerStep.Remove:
                 await RemoveAsync(ct);
                 return true;
             case TaskRunnerStep.ReportState settle:
-                return await SettleAsync(settle, ct);
+                return await ApplyStateAsync(settle, ct);
             default:
                 throw new InvalidOperationException("Unexpected task step.");
         }
     }
 
-    private async Task<bool> SettleAsync(TaskRunnerStep.ReportState settle, CancellationToken ct)
+    private async Task<bool> ApplyStateAsync(TaskRunnerStep.ReportState settle, CancellationToken ct)
     {
         if (settle.State == TaskState.Running && _observed.State < TaskState.Running && await RunPostStartAsync(ct) is { } problem)
         {
@@ -175,7 +175,7 @@ internal sealed partial class TaskRunner(
         }
 
         await ReadOutputAsync(settle, ct);
-        return Settle(settle);
+        return ApplyState(settle);
     }
 
     private Task<string?> RunPostStartAsync(CancellationToken ct) =>
@@ -262,9 +262,9 @@ internal sealed partial class TaskRunner(
         {
             Report(_observed with { State = TaskState.Preparing, Message = "Preparing the container.", PullingSince = null }, isUrgent: false);
             var prepared = await _longStep.RunAsync(token => _preparation.RunAsync(_wanted, ReportProgress, ReportProblem, token), ct);
-            Failpoint.Pass("worker.after-create");
+            Failpoint.Hit("worker.after-create");
             _container = new ObservedTaskContainer(prepared.Id, ContainerPhase.Created);
-            _observed = prepared.SeenBy(_observed with { State = TaskState.Preparing, PullingSince = null });
+            _observed = prepared.ApplyTo(_observed with { State = TaskState.Preparing, PullingSince = null });
             return prepared.Turn;
         }
         catch (EngineException refused) when (refused.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
@@ -285,7 +285,7 @@ internal sealed partial class TaskRunner(
         if (await node.Handover.FindBlockerAsync(_wanted, ct) is { } blocker)
         {
             ReportProblem(blocker);
-            await _wake.TakeAsync(StorageHandoverCheck.Interval, time, ct);
+            await _wake.ConsumeAsync(StorageHandoverCheck.Interval, time, ct);
             return;
         }
 
@@ -296,14 +296,14 @@ internal sealed partial class TaskRunner(
         if (hasInit && !await RunPreStartAsync(ct))
             return;
 
-        using var ownTurn = turn is null || hasInit ? await node.Turns.TakeAsync(ct) : null;
+        using var ownTurn = turn is null || hasInit ? await node.Turns.AcquireAsync(ct) : null;
         _observed = _observed with { State = TaskState.Starting };
         try
         {
-            Failpoint.Pass("worker.before-start");
+            Failpoint.Hit("worker.before-start");
             Task StartAsync() => node.Engine.Containers.StartAsync(ContainerKey, ct);
             await (_wanted.Container.Networks.Count > 1 ? node.StartOnSeveralNetworks(StartAsync) : StartAsync());
-            Failpoint.Pass("worker.after-start");
+            Failpoint.Hit("worker.after-start");
             _isStale = true;
         }
         catch (EngineException refused) when (refused.Failure == EngineFailureReason.Refused)
@@ -318,7 +318,7 @@ internal sealed partial class TaskRunner(
         try
         {
             await node.Engine.Containers.RemoveAsync(ContainerKey, force: true, volumes: true, ct);
-            Failpoint.Pass("worker.after-remove");
+            Failpoint.Hit("worker.after-remove");
         }
         catch (EngineException gone) when (gone.IsNotFound)
         {
@@ -332,12 +332,12 @@ internal sealed partial class TaskRunner(
         Report(_observed with { State = state, Message = message, At = time.GetUtcNow(), IsContainerGone = _container is null, PullingSince = null }, isUrgent: true);
 
     /// <returns>True if the state changed, so that another step may follow (stopped, then removed).</returns>
-    private bool Settle(TaskRunnerStep.ReportState settle)
+    private bool ApplyState(TaskRunnerStep.ReportState settle)
     {
         if (settle.State == TaskState.Running && AreProbesUnsure)
             return false;
 
-        var seen = _observed.State.IsTerminal() ? _observed : Seen(settle);
+        var seen = _observed.State.IsTerminal() ? _observed : BuildStatus(settle);
         seen = seen with { IsContainerGone = seen.IsContainerGone || settle.IsContainerGone };
 
         if (IsKnown(seen))
@@ -352,7 +352,7 @@ internal sealed partial class TaskRunner(
     // Until then the health known before this process started still applies.
     private bool AreProbesUnsure => _probes.Result is null;
 
-    private ObservedTaskStatus Seen(TaskRunnerStep.ReportState settle)
+    private ObservedTaskStatus BuildStatus(TaskRunnerStep.ReportState settle)
     {
         var seen = _observed with { State = settle.State, Message = settle.Message, LastOutput = _lastOutput };
         if (_container is not { } view)
@@ -374,7 +374,7 @@ internal sealed partial class TaskRunner(
     // The manager already knows how a task ended that ended before this process started. This process knows only the
     // state, and must not overwrite the rest.
     private bool IsKnown(ObservedTaskStatus seen) =>
-        _isTold ? seen.SaysTheSameAs(_observed) : _observed.State.IsTerminal() && _wanted.Observed.IsTerminal() && !seen.IsContainerGone;
+        _isTold ? seen.HasSameContent(_observed) : _observed.State.IsTerminal() && _wanted.Observed.IsTerminal() && !seen.IsContainerGone;
 
     private void ReportProgress(string text) => Report(
         _observed with { State = TaskState.Preparing, Message = text, At = time.GetUtcNow(), PullingSince = _observed.PullingSince ?? time.GetUtcNow() }, isUrgent: false);

@@ -35,7 +35,7 @@ internal sealed record TaskRunnerContext(
     public Func<Func<Task>, Task> StartOnSeveralNetworks { get; init; } = static start => start();
 
     /// <summary>Returns the number of connections that others have open to a container, given its first process.</summary>
-    public Func<int, int> ConnectionsOf { get; init; } = InboundConnectionCounter.Of;
+    public Func<int, int> ConnectionsOf { get; init; } = InboundConnectionCounter.Count;
 
     /// <summary>Makes the kernel forget a container's ended connections, and returns whether a client is still connecting.</summary>
     public Func<IEnumerable<TaskAddress>, bool> ForgetConnections { get; init; } = ConntrackTable.ForgetEnded;

@@ -25,14 +25,14 @@ internal abstract record TaskRunnerStep
     /// <summary>Decides the next step. Pure and idempotent: after a crash the worker asks again and gets the same answer.</summary>
     /// <param name="observed">The last reported state.</param>
     /// <param name="container">Null if the engine has none.</param>
-    public static TaskRunnerStep Next(DesiredTaskState desired, TaskState observed, ObservedTaskContainer? container)
+    public static TaskRunnerStep Decide(DesiredTaskState desired, TaskState observed, ObservedTaskContainer? container)
     {
         if (observed.IsTerminal())
-            return Ended(desired, observed, container);
-        return desired <= DesiredTaskState.Running ? Live(desired, observed, container) : Leaving(observed, container);
+            return DecideWhenEnded(desired, observed, container);
+        return desired <= DesiredTaskState.Running ? DecideWhenLive(desired, observed, container) : DecideWhenLeaving(observed, container);
     }
 
-    private static TaskRunnerStep Live(DesiredTaskState desired, TaskState observed, ObservedTaskContainer? container) => container switch
+    private static TaskRunnerStep DecideWhenLive(DesiredTaskState desired, TaskState observed, ObservedTaskContainer? container) => container switch
     {
         // It already had a container. A second one would run the payload twice: a new task replaces it instead.
         null when observed >= TaskState.Ready =>
@@ -47,7 +47,7 @@ internal abstract record TaskRunnerStep
         { ExitCode: var code } => new ReportState(TaskState.Failed, $"Exited with code {code}."),
     };
 
-    private static TaskRunnerStep Leaving(TaskState observed, ObservedTaskContainer? container) => container switch
+    private static TaskRunnerStep DecideWhenLeaving(TaskState observed, ObservedTaskContainer? container) => container switch
     {
         null => new ReportState(
             TaskState.Shutdown, observed < TaskState.Running ? "Stopped before it started." : "Stopped.", IsContainerGone: true),
@@ -56,7 +56,7 @@ internal abstract record TaskRunnerStep
         { ExitCode: var code } => new ReportState(TaskState.Shutdown, $"Stopped with exit code {code}."),
     };
 
-    private static TaskRunnerStep Ended(DesiredTaskState desired, TaskState observed, ObservedTaskContainer? container) => container switch
+    private static TaskRunnerStep DecideWhenEnded(DesiredTaskState desired, TaskState observed, ObservedTaskContainer? container) => container switch
     {
         null => new ReportState(observed, "", IsContainerGone: true),
         // Somebody started a dead task's container by hand. States never go back, so stop it again.

@@ -32,7 +32,7 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
     private bool _isInMemory;
 
     /// <summary>Where the engine finds a node's files. Not in the data folder, which is on disk.</summary>
-    public static string FolderOf(NodeId node) => $"/run/gantry/files/{node}";
+    public static string GetFolder(NodeId node) => $"/run/gantry/files/{node}";
 
     /// <summary>Removes a folder with all its files and its file system. Does nothing if there is none.</summary>
     public static void RemoveFolder(string folder)
@@ -95,7 +95,7 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
         await using (var file = new FileStream(path, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite }))
             await file.WriteAsync(value, ct);
         if ((grant.Uid ?? grant.Gid) is not null && await SystemCommandResult.TryRunAsync("chown", [$"{grant.Uid ?? "0"}:{grant.Gid ?? "0"}", path], "", ct) is not { IsOk: true })
-            throw EngineException.Refused(null, Operation, "its secrets and configs cannot be written: chown failed");
+            throw EngineException.CreateRefused(null, Operation, "its secrets and configs cannot be written: chown failed");
         File.SetUnixFileMode(path, (UnixFileMode)(grant.Mode ?? ReadableByAll));
     }
 
@@ -108,15 +108,15 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
             Directory.CreateDirectory(folder, OwnerOnly);
             var format = new DriveInfo(folder).DriveFormat;
             var isOnDisk = format is not (Unswappable or "tmpfs");
-            if (format != Unswappable && (isOnDisk || MayMountOver(folder)) && MountAt("gantry-files", folder, Unswappable, DataOnly, "mode=0700") != 0 && isOnDisk)
-                throw EngineException.Refused(null, Operation, $"its secrets and configs cannot be written: no file system in memory can be mounted at {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
+            if (format != Unswappable && (isOnDisk || CanMountOver(folder)) && MountAt("gantry-files", folder, Unswappable, DataOnly, "mode=0700") != 0 && isOnDisk)
+                throw EngineException.CreateRefused(null, Operation, $"its secrets and configs cannot be written: no file system in memory can be mounted at {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
             _isInMemory = true;
         }
     }
 
     // Not over files of an earlier release, which could no longer be removed. And only within a shared mount, as systemd makes /run:
     // below another one, such as a container's volume, the engine might not see it.
-    private static bool MayMountOver(string folder) =>
+    private static bool CanMountOver(string folder) =>
         !Directory.EnumerateFileSystemEntries(folder).Any()
         && File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(" - ")[0].Split(' '))
             .Where(fields => $"{folder}/".StartsWith($"{fields[4].TrimEnd('/')}/", StringComparison.Ordinal)).OrderBy(fields => fields[4].Length).LastOrDefault() is { } mount
@@ -140,7 +140,7 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
             if (grant.Driver is not { } driver)
             {
                 return (await stored(kind, grant.Source, grant.Version, ct))?.Bytes
-                    ?? throw EngineException.Refused(null, Operation, $"version {grant.Version} of the {SecretKindNames.Of(kind)} {grant.Source} no longer exists");
+                    ?? throw EngineException.CreateRefused(null, Operation, $"version {grant.Version} of the {SecretKindNames.Format(kind)} {grant.Source} no longer exists");
             }
 
             if (_fromPlugins.TryGetValue(grant.Source, out var known))
@@ -153,18 +153,18 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
         // The deploy has checked the template, unless it comes from a plug-in. The message has only the line: the text is a secret's.
         public async Task<byte[]> ReadAsync(TemplatePlaceholder placeholder, IReadOnlyDictionary<string, string> labels, CancellationToken ct)
         {
-            if (placeholder.GrantIn(task.Container) is var (kind, grant))
+            if (placeholder.FindGrant(task.Container) is var (kind, grant))
                 return await ReadAsync(kind, grant, ct);
             var text = placeholder switch
             {
                 { Kind: TemplatePlaceholderKind.Text } => placeholder.Name,
-                { Kind: TemplatePlaceholderKind.Field } => (await TaskPlaceholderExpander.ValuesAsync(task, self, engine, ct))[placeholder.Name],
+                { Kind: TemplatePlaceholderKind.Field } => (await TaskPlaceholderExpander.GetValuesAsync(task, self, engine, ct))[placeholder.Name],
                 { Kind: TemplatePlaceholderKind.Label } => labels.GetValueOrDefault(placeholder.Name),
                 { Kind: TemplatePlaceholderKind.Labels } => $"map[{string.Join(' ', labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}:{l.Value}"))}]",
                 { Kind: TemplatePlaceholderKind.Variable } => task.Container.Environment.GetValueOrDefault(placeholder.Name, ""),
                 _ => null,
             };
-            return Encoding.UTF8.GetBytes(text ?? throw EngineException.Refused(null, Operation, $"line {placeholder.Line} of a secret or config has an unknown template"));
+            return Encoding.UTF8.GetBytes(text ?? throw EngineException.CreateRefused(null, Operation, $"line {placeholder.Line} of a secret or config has an unknown template"));
         }
     }
 }

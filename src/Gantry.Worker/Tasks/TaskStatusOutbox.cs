@@ -10,8 +10,8 @@ internal sealed class TaskStatusOutbox
     private readonly Dictionary<TaskId, (ReportedTaskStatus Report, long Sequence)> _newest = [];
     private readonly Dictionary<TaskId, ReportedTaskStatus> _last = [];
     private long _sequence;
-    private TaskCompletionSource _waiting = NewSignal();
-    private TaskCompletionSource _urgent = NewSignal();
+    private TaskCompletionSource _waiting = CreateSignal();
+    private TaskCompletionSource _urgent = CreateSignal();
 
     /// <param name="isUrgent">False if the report can be delayed and batched, because it triggers no action.</param>
     public void Put(ReportedTaskStatus report, bool isUrgent)
@@ -47,26 +47,26 @@ internal sealed class TaskStatusOutbox
     }
 
     /// <summary>Completes when there is a report to send.</summary>
-    public Task WhenWaiting()
+    public Task WaitForReportAsync()
     {
         lock (_lock)
             return _waiting.Task;
     }
 
     /// <summary>Completes when there is an urgent report to send.</summary>
-    public Task WhenUrgent()
+    public Task WaitForUrgentReportAsync()
     {
         lock (_lock)
             return _urgent.Task;
     }
 
     /// <returns>All unsent reports, oldest first, and the mark to pass to <see cref="Acknowledge"/> once they are stored.</returns>
-    public (IReadOnlyList<ReportedTaskStatus> Reports, long Mark) Take()
+    public (IReadOnlyList<ReportedTaskStatus> Reports, long Mark) TakePending()
     {
         lock (_lock)
         {
             if (_urgent.Task.IsCompleted)
-                _urgent = NewSignal();
+                _urgent = CreateSignal();
             return ([.. _newest.Values.OrderBy(v => v.Sequence).Select(v => v.Report)], _sequence);
         }
     }
@@ -83,9 +83,9 @@ internal sealed class TaskStatusOutbox
             }
 
             if (_newest.Count == 0 && _waiting.Task.IsCompleted)
-                _waiting = NewSignal();
+                _waiting = CreateSignal();
         }
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -10,10 +10,10 @@ internal sealed class WakeSignal
 
     public void Signal() => _wake.Writer.TryWrite(true);
 
-    public async Task TakeAsync(CancellationToken ct) => await _wake.Reader.ReadAsync(ct);
+    public async Task ConsumeAsync(CancellationToken ct) => await _wake.Reader.ReadAsync(ct);
 
     /// <summary>Waits for a signal and consumes it, but not longer than <paramref name="most"/>.</summary>
-    public async Task TakeAsync(TimeSpan most, TimeProvider time, CancellationToken ct)
+    public async Task ConsumeAsync(TimeSpan most, TimeProvider time, CancellationToken ct)
     {
         await WaitAsync(most, time, ct);
         _wake.Reader.TryRead(out _);

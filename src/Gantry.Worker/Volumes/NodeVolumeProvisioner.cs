@@ -53,7 +53,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     {
         // The name is predictable, and another stack must not be able to plant data for the task.
         if (await FindAsync(spec.Name, ct) is { } found && found.Labels.GetValueOrDefault(GantryObjectLabels.Stack) != spec.Stack)
-            throw EngineException.Refused(null, new EngineCallDescription("mount the volume", spec.Name), $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. Remove it, or mount a named volume at its path");
+            throw EngineException.CreateRefused(null, new EngineCallDescription("mount the volume", spec.Name), $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. Remove it, or mount a named volume at its path");
         await EnsureAsync(spec, mustBePlain: false, waiting, ct);
     }
 
@@ -62,14 +62,14 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// <exception cref="EngineException">It cannot be created, or is not plain.</exception>
     public async Task<VolumeDetails> CreateAsync(VolumeSpec spec, bool mustBePlain, CancellationToken ct)
     {
-        if (mustBePlain && HostPrivilegeDetector.ReachesOut(spec))
-            throw NotPlain(spec.Name);
+        if (mustBePlain && HostPrivilegeDetector.HasHostAccess(spec))
+            throw CreateUnsupportedVolumeError(spec.Name);
         var created = await engine.Volumes.CreateAsync(
             new CreateVolumeRequest(spec.Name)
             {
                 Driver = spec.Driver,
                 DriverOpts = spec.Options.Count == 0 ? null : spec.Options,
-                Labels = GantryObjectLabels.Of(clusterId, spec.Stack, spec.Labels),
+                Labels = GantryObjectLabels.Build(clusterId, spec.Stack, spec.Labels),
             },
             ct);
         _firstUses.TryRemove(spec.Name, out _);
@@ -89,7 +89,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
     /// <summary>Lists the running and paused containers that mount a volume.</summary>
     public Task<IReadOnlyList<ContainerSummary>> ListRunningUsersAsync(string volume, CancellationToken ct) =>
-        engine.Containers.ListAsync(EngineObjectFilter.None.And("volume", volume), all: false, ct);
+        engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: false, ct);
 
     /// <param name="allowsTasks">Ignores the containers that the manager can stop.</param>
     /// <exception cref="InvalidDataException">Running containers mount the volume.</exception>
@@ -109,8 +109,8 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// </exception>
     public void RequirePlain(VolumeDetails volume)
     {
-        if (!IsOurs(volume) || HostPrivilegeDetector.ReachesOut(ToSpec(volume, wanted: null)))
-            throw NotPlain(volume.Name);
+        if (!IsOurs(volume) || HostPrivilegeDetector.HasHostAccess(ToSpec(volume, wanted: null)))
+            throw CreateUnsupportedVolumeError(volume.Name);
     }
 
     /// <summary>
@@ -142,7 +142,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     }
 
     /// <summary>Lists the engine's current volumes in one call.</summary>
-    public async Task<NodeVolumeList> SurveyAsync(CancellationToken ct)
+    public async Task<NodeVolumeList> GetInventoryAsync(CancellationToken ct)
     {
         // Before the list: a volume that is created meanwhile must not count as missing.
         var assigned = _assigned;
@@ -185,7 +185,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             return;
         if (!IsOurs(found) && !(allowsForeign && VolumeFolder.Find(found)?.ReadMarker() is { State: VolumeCopyState.Stale }))
             throw new InvalidDataException($"The volume was not created by Gantry. If nothing else uses it, remove it on the node: docker volume rm {volume}");
-        var users = await engine.Containers.ListAsync(EngineObjectFilter.None.And("volume", volume), all: true, ct);
+        var users = await engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: true, ct);
         if (users.Where(u => !IsEndedTask(u)).ToList() is { Count: > 0 } others)
             throw new InvalidDataException($"Containers still use the volume: {string.Join(", ", others.Select(u => $"{u.Name} ({u.State})"))}. Remove these containers on the node first: docker rm");
 
@@ -240,11 +240,11 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         if (VolumeCopyRules.DescribeMissing(spec) is not null || spec.StaleUpTo is not null)
             return $"Volume {spec.Name} is missing on this node. It is not created again, because it had data.";
         if (spec.External)
-            throw EngineException.Refused(null, new EngineCallDescription("mount the volume", spec.Name), "it is an external volume that does not exist on this node. Create it first");
+            throw EngineException.CreateRefused(null, new EngineCallDescription("mount the volume", spec.Name), "it is an external volume that does not exist on this node. Create it first");
         return FindProblem(await CreateAsync(spec, mustBePlain, ct));
     }
 
-    private static EngineException NotPlain(string volume) => EngineException.Refused(
+    private static EngineException CreateUnsupportedVolumeError(string volume) => EngineException.CreateRefused(
         null, new EngineCallDescription("mount the volume", volume), "on this node it was not created by Gantry, or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
 
     private static VolumeSpec ToSpec(VolumeDetails made, VolumeSpec? wanted) => new(made.Name)

@@ -121,7 +121,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         _isClean = true;
         await CleanUpAsync(async () =>
         {
-            foreach (var helper in await engine.Containers.ListAsync(EngineObjectFilter.Label($"{ClusterLabel}={volumes.ClusterId}"), all: true, ct))
+            foreach (var helper in await engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{ClusterLabel}={volumes.ClusterId}"), all: true, ct))
             {
                 var volume = helper.Name[NamePrefix.Length..];
                 await volumes.Transfers.RunIfIdleAsync(volume, () => RemoveHelperAsync(volume, ct));
@@ -157,7 +157,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
 
     private async Task WriteByEngineAsync(string helper, string volume, Stream archive, CancellationToken ct)
     {
-        await EmptyAsync(helper, volume, ct);
+        await ClearAsync(helper, volume, ct);
         await engine.Containers.WriteFilesAsync(helper, Parent, archive, ct);
     }
 
@@ -167,7 +167,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     /// itself, since that is mounted, and reports this as an error; but its content is gone by then (measured with 20.10;
     /// source: moby pkg/archive, Unpack). So the result is checked and not the error.
     /// </remarks>
-    private async Task EmptyAsync(string helper, string volume, CancellationToken ct)
+    private async Task ClearAsync(string helper, string volume, CancellationToken ct)
     {
         using var file = new MemoryStream();
         await using (var writer = new TarWriter(file, leaveOpen: true))

@@ -16,13 +16,13 @@ internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)
     /// <exception cref="EngineException">The engine does not answer.</exception>
     public async Task<IReadOnlyList<VolumeDiskUsage>> ReadAsync(bool isMeasured, CancellationToken ct)
     {
-        var sizes = isMeasured ? await SizesAsync(ct) : [];
+        var sizes = isMeasured ? await GetSizesAsync(ct) : [];
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
         var uses = containers.SelectMany(c => c.Mounts.Select(m => m.Name).Distinct()).CountBy(name => name ?? "").ToDictionary();
         return [.. (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct)).Select(v => new VolumeDiskUsage(v.Name, sizes.GetValueOrDefault(v.Name, -1), uses.GetValueOrDefault(v.Name)))];
     }
 
-    private Task<Dictionary<string, long>> SizesAsync(CancellationToken ct)
+    private Task<Dictionary<string, long>> GetSizesAsync(CancellationToken ct)
     {
         lock (_lock)
         {

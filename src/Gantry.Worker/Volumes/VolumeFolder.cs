@@ -27,7 +27,7 @@ internal sealed partial class VolumeFolder
     {
         (_name, DataPath) = (volume.Name, dataPath);
         _markerPath = Path.Combine(Path.GetDirectoryName(dataPath) ?? "", MarkerName);
-        HasPlainData = volume.Options.Count == 0 && !RemappedRoot().IsMatch(dataPath);
+        HasPlainData = volume.Options.Count == 0 && !RemappedRootRegex().IsMatch(dataPath);
     }
 
     public string DataPath { get; }
@@ -70,5 +70,5 @@ internal sealed partial class VolumeFolder
     public void WriteMarker(VolumeCopy marker) => DurableFile.Write(_markerPath, JsonWithoutDefaults.WriteBytes(marker));
 
     [GeneratedRegex(@"/\d+\.\d+/volumes/[^/]+/_data$")]
-    private static partial Regex RemappedRoot();
+    private static partial Regex RemappedRootRegex();
 }

@@ -22,7 +22,7 @@ internal sealed class VolumeMarkers
             var assigned = getAssigned(volume.Name);
             var copy = VolumeFolder.Find(volume) is { } folder
                 ? VolumeCopyRules.Describe(assigned, Update(folder, assigned))
-                : Assume(assigned);
+                : AssumeCopy(assigned);
             return AddOwner(volume, copy);
         }
     }
@@ -39,7 +39,7 @@ internal sealed class VolumeMarkers
     }
 
     // Without access to the engine's folders, a volume of that name is taken to match the manager's assignment.
-    private static VolumeCopy? Assume(VolumeSpec assigned) =>
+    private static VolumeCopy? AssumeCopy(VolumeSpec assigned) =>
         assigned.Home is { } home ? VolumeCopyRules.CreateCurrent(assigned.Name, home) : VolumeCopyRules.GetNextMarker(assigned, null);
 
     private static VolumeCopy? Update(VolumeFolder folder, VolumeSpec assigned)

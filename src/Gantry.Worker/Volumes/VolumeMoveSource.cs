@@ -33,7 +33,7 @@ internal sealed class VolumeMoveSource(IEngine engine, NodeVolumeProvisioner vol
         var blocks = new ChunkedStreamWriter(stream);
         try
         {
-            Failpoint.Pass(isFinal ? "move.source-final" : "move.source-copy");
+            Failpoint.Hit(isFinal ? "move.source-final" : "move.source-copy");
             if (isFinal)
                 await volumes.ThrowIfUsedAsync(volume, allowsTasks: false, ct);
             await BlockingStream.RunAsync(blocks, blocking => sender.SendPass(new BinaryWriter(blocking), isFinal, ct), ct);

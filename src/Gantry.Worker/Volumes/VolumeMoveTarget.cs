@@ -32,9 +32,9 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
                 var request = new CreateVolumeRequest(StagingPrefix + spec.Name) { Labels = new Dictionary<string, string> { [StagingLabel] = volumes.ClusterId } };
                 var staging = VolumeFolder.GetPlain(await engine.Volumes.CreateAsync(request, ct));
                 await ReceiveAsync(staging, requiredBytes, stream, ct);
-                Failpoint.Pass("move.target-verified");
+                Failpoint.Hit("move.target-verified");
                 warning = await InstallAsync(spec, staging, ct);
-                Failpoint.Pass("move.target-installed");
+                Failpoint.Hit("move.target-installed");
             }
             finally
             {
@@ -52,7 +52,7 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
     /// <exception cref="EngineException">Call it again later.</exception>
     public static async Task RemoveAbandonedAsync(IEngine engine, NodeVolumeProvisioner volumes, CancellationToken ct)
     {
-        foreach (var staging in await engine.Volumes.ListAsync(EngineObjectFilter.Label($"{StagingLabel}={volumes.ClusterId}"), ct))
+        foreach (var staging in await engine.Volumes.ListAsync(EngineObjectFilter.FromLabel($"{StagingLabel}={volumes.ClusterId}"), ct))
         {
             if (staging.Name.StartsWith(StagingPrefix, StringComparison.Ordinal) && staging.Name[StagingPrefix.Length..] is var volume)
                 await volumes.Transfers.RunIfIdleAsync(volume, () => RemoveStagingAsync(engine, volume, ct));
@@ -61,7 +61,7 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
 
     private static async Task RemoveStagingAsync(IEngine engine, string volume, CancellationToken ct)
     {
-        var staging = await engine.Volumes.ListAsync(EngineObjectFilter.Label(StagingLabel), ct);
+        var staging = await engine.Volumes.ListAsync(EngineObjectFilter.FromLabel(StagingLabel), ct);
         if (staging.Any(v => v.Name == StagingPrefix + volume))
             await engine.Volumes.RemoveAsync(StagingPrefix + volume, force: false, ct);
     }
@@ -78,7 +78,7 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
             var blocks = new ChunkedStreamReader(stream);
             isComplete = await BlockingStream.RunAsync(blocks, blocking => receiver.ReceivePass(new BinaryReader(blocking), ct), ct);
             await blocks.CopyToAsync(Stream.Null, ct);
-            Failpoint.Pass("move.target-copy");
+            Failpoint.Hit("move.target-copy");
         }
     }
 

@@ -25,21 +25,21 @@ internal sealed class IngressLimitOptions
 
     /// <exception cref="CliException">A value is invalid.</exception>
     public IngressLimits Read(LayeredConfiguration values) => new(
-        values.Given(_headerBytes) is { } text ? ParseBytes(text) : IngressLimits.Default.MaxHeaderBytes,
+        values.FindValue(_headerBytes) is { } text ? ParseBytes(text) : IngressLimits.Default.MaxHeaderBytes,
         ReadTimeout(values, _headerTimeout) ?? IngressLimits.Default.HeaderTimeout,
         ReadTimeout(values, _keepAliveTimeout) ?? IngressLimits.Default.KeepAliveTimeout);
 
     private int ParseBytes(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes is >= MinHeaderBytes and <= MaxHeaderBytes
             ? bytes
-            : throw CliException.Usage($"{_headerBytes.Name} {text}: must be a number from {MinHeaderBytes} to {MaxHeaderBytes}.");
+            : throw CliException.CreateUsageError($"{_headerBytes.Name} {text}: must be a number from {MinHeaderBytes} to {MaxHeaderBytes}.");
 
     private static TimeSpan? ReadTimeout(LayeredConfiguration values, Option<string?> option)
     {
-        if (values.Given(option) is not { } text)
+        if (values.FindValue(option) is not { } text)
             return null;
         return TimeOptionParser.Parse(option.Name, text) is { TotalSeconds: >= 1, TotalHours: <= 24 } timeout
             ? timeout
-            : throw CliException.Usage($"{option.Name} {text}: must be from 1s to 24h.");
+            : throw CliException.CreateUsageError($"{option.Name} {text}: must be from 1s to 24h.");
     }
 }

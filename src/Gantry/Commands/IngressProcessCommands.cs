@@ -15,11 +15,11 @@ internal static class IngressProcessCommands
         var https = TextOption.Create("--https", "Address for HTTPS", "ADDR:PORT");
         var command = new Command("keep", "Keep the ingress of this node running") { folder, owner, http, https };
         command.Hidden = true;
-        command.SetAction((parsed, ct) => IngressProcessRunner.KeepAsync(
+        command.SetAction((parsed, ct) => IngressProcessRunner.SuperviseAsync(
             parsed.GetValue(folder) ?? "",
             parsed.GetValue(owner) ?? "",
-            parsed.GetValue(http) is { } plain ? ServerOptionsParser.Endpoint("--http", plain) : null,
-            parsed.GetValue(https) is { } secure ? ServerOptionsParser.Endpoint("--https", secure) : null,
+            parsed.GetValue(http) is { } plain ? ServerOptionsParser.ParseEndpoint("--http", plain) : null,
+            parsed.GetValue(https) is { } secure ? ServerOptionsParser.ParseEndpoint("--https", secure) : null,
             ct));
         return command;
     }

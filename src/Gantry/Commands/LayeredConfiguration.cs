@@ -9,10 +9,10 @@ internal sealed class LayeredConfiguration(ParseResult parsed, CliEnvironment en
     /// <returns><c>GANTRY_DATA_DIR</c> for <c>--data-dir</c>.</returns>
     public static string GetVariableName(Option option) => $"GANTRY_{option.Name.TrimStart('-').Replace('-', '_').ToUpperInvariant()}";
 
-    public string? Variable(string name) => environment.Variable(name);
+    public string? GetVariable(string name) => environment.Variable(name);
 
-    public string? Given(Option<string?> option) =>
-        parsed.GetValue(option) ?? environment.Variable(GetVariableName(option)) ?? file.GetValueOrDefault(ServerAndWorkerOptions.NameOf(option));
+    public string? FindValue(Option<string?> option) =>
+        parsed.GetValue(option) ?? environment.Variable(GetVariableName(option)) ?? file.GetValueOrDefault(ServerAndWorkerOptions.GetSettingName(option));
 
-    public string Value(Option<string?> option, string otherwise) => Given(option) ?? otherwise;
+    public string GetValue(Option<string?> option, string otherwise) => FindValue(option) ?? otherwise;
 }

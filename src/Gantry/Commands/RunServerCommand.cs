@@ -27,30 +27,30 @@ internal static class RunServerCommand
         var directory = TextOption.Create("--acme-directory", "URL of the ACME server that issues certificates for routes with 'tls: auto' (default: Let's Encrypt; by using it, you agree to its terms of service)", "URL");
         var email = TextOption.Create("--acme-email", "Your contact email address for the ACME server", "EMAIL");
         var roots = TextOption.Create("--acme-ca", "PEM file with the CA that signed the ACME server's own certificate (default: the CAs that this machine trusts)", "FILE");
-        var config = ServerAndWorkerOptions.Config();
+        var config = ServerAndWorkerOptions.CreateConfigOption();
         var command = new Command("server", "Run a Gantry server: a manager and a worker in one process") { config, socket, api, ui, telemetry, sans, passphrase, directory, email, roots };
         machine.AddTo(command);
         command.SetAction((parsed, ct) =>
         {
-            IReadOnlyList<string> names = [.. machine.Names, .. ((Option<string?>[])[socket, api, ui, telemetry, sans, passphrase, directory, email, roots]).Select(ServerAndWorkerOptions.NameOf)];
+            IReadOnlyList<string> names = [.. machine.Names, .. ((Option<string?>[])[socket, api, ui, telemetry, sans, passphrase, directory, email, roots]).Select(ServerAndWorkerOptions.GetSettingName)];
             var values = new LayeredConfiguration(parsed, environment, ServerConfigFile.Read(parsed.GetValue(config), names));
             var worker = machine.Read(values);
             var settings = new ServerSettings(
                 worker.DataDirectory,
-                ServerOptionsParser.SocketPath(values.Value(socket, "/run/gantry/gantry.sock")),
+                ServerOptionsParser.ParseSocketPath(values.GetValue(socket, "/run/gantry/gantry.sock")),
                 worker.Engine,
-                ServerOptionsParser.Endpoint("--api-listen", values.Value(api, $"0.0.0.0:{ApiPort}")),
-                ServerOptionsParser.Endpoint("--telemetry-listen", values.Value(telemetry, $"127.0.0.1:{TelemetryPort}")),
+                ServerOptionsParser.ParseEndpoint("--api-listen", values.GetValue(api, $"0.0.0.0:{ApiPort}")),
+                ServerOptionsParser.ParseEndpoint("--telemetry-listen", values.GetValue(telemetry, $"127.0.0.1:{TelemetryPort}")),
                 worker.Advertise,
                 worker.Name,
                 worker.DnsListen,
                 worker.MeshPort)
             {
-                Acme = ServerOptionsParser.Acme(values.Given(directory), values.Given(email), values.Given(roots)),
+                Acme = ServerOptionsParser.ParseAcme(values.FindValue(directory), values.FindValue(email), values.FindValue(roots)),
                 Ingress = worker.Ingress,
-                TlsSans = [.. values.Value(sans, "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(n => ServerOptionsParser.Host(sans.Name, n))],
-                UiListen = ServerAndWorkerOptions.Listener(values, ui, $"0.0.0.0:{UiPort}"),
-                SecretsPassphrase = values.Given(passphrase) is { } file ? ServerOptionsParser.Passphrase(file) : null,
+                TlsSans = [.. values.GetValue(sans, "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(n => ServerOptionsParser.ParseHost(sans.Name, n))],
+                UiListen = ServerAndWorkerOptions.ParseListener(values, ui, $"0.0.0.0:{UiPort}"),
+                SecretsPassphrase = values.FindValue(passphrase) is { } file ? ServerOptionsParser.ReadPassphrase(file) : null,
             };
             return new ServerRunner(settings, environment).RunAsync(ct);
         });

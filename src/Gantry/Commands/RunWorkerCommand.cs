@@ -15,25 +15,25 @@ internal static class RunWorkerCommand
         var machine = new ServerAndWorkerOptions();
         var join = TextOption.Create("--join", "Address of a manager; only needed for the first start", "https://HOST:4000");
         var token = TextOption.Create("--token", "Join token from 'gantry node token create'. To hide it from the process list, set GANTRY_TOKEN instead", "TOKEN");
-        var config = ServerAndWorkerOptions.Config();
+        var config = ServerAndWorkerOptions.CreateConfigOption();
         var command = new Command("worker", "Run a worker, which makes this machine a node of a cluster") { config, join, token, WorkerUninstallCommand.Create(environment) };
         machine.AddTo(command);
         command.SetAction((parsed, ct) =>
         {
-            var values = new LayeredConfiguration(parsed, environment, ServerConfigFile.Read(parsed.GetValue(config), [.. machine.Names, ServerAndWorkerOptions.NameOf(join), ServerAndWorkerOptions.NameOf(token)]));
+            var values = new LayeredConfiguration(parsed, environment, ServerConfigFile.Read(parsed.GetValue(config), [.. machine.Names, ServerAndWorkerOptions.GetSettingName(join), ServerAndWorkerOptions.GetSettingName(token)]));
             var settings = machine.Read(values);
-            return new StandaloneWorkerRunner(settings, values.Given(join) is { } manager ? NodeOptionParser.ParseManagerAddress("--join", manager) : null, TokenOf(values.Given(token)), environment).RunAsync(ct);
+            return new StandaloneWorkerRunner(settings, values.FindValue(join) is { } manager ? NodeOptionParser.ParseManagerAddress("--join", manager) : null, ParseToken(values.FindValue(token)), environment).RunAsync(ct);
         });
         return command;
     }
 
     // Do not print the token: messages end up in logs.
-    private static EncodedJoinToken? TokenOf(string? text)
+    private static EncodedJoinToken? ParseToken(string? text)
     {
         if (text is null)
             return null;
         return EncodedJoinToken.TryParse(text.Trim(), out var token)
             ? token
-            : throw CliException.Usage("--token is not a valid join token, or is incomplete.", "Join tokens start with gantry-join-1-. Create one on a manager: gantry node token create");
+            : throw CliException.CreateUsageError("--token is not a valid join token, or is incomplete.", "Join tokens start with gantry-join-1-. Create one on a manager: gantry node token create");
     }
 }

@@ -31,14 +31,14 @@ internal sealed class ServerAndWorkerOptions
 
     private readonly IngressLimitOptions _ingressLimits = new();
 
-    public IEnumerable<string> Names => All.Select(NameOf);
+    public IEnumerable<string> Names => All.Select(GetSettingName);
 
     private IEnumerable<Option<string?>> All => [_dataDir, _engine, _dns, _ingress, _ingressTls, _ingressProxies, .. _ingressLimits.All, _advertise, _name, _meshPort];
 
-    public static Option<string?> Config() =>
+    public static Option<string?> CreateConfigOption() =>
         TextOption.Create("--config", $"YAML file with values for these options. Its keys are the option names without the leading dashes (default {ServerConfigFile.DefaultPath}, if it exists)", "FILE");
 
-    public static string NameOf(Option<string?> option) => option.Name.TrimStart('-');
+    public static string GetSettingName(Option<string?> option) => option.Name.TrimStart('-');
 
     public void AddTo(Command command)
     {
@@ -47,37 +47,37 @@ internal sealed class ServerAndWorkerOptions
     }
 
     public WorkerSettings Read(LayeredConfiguration values) => new(
-        Path.GetFullPath(values.Value(_dataDir, "/var/lib/gantry")),
-        EngineOf(values),
-        ServerOptionsParser.Host(_advertise.Name, values.Value(_advertise, AdvertiseAddressDetector.First())),
-        NodeOptionParser.ParseName(values.Value(_name, Dns.GetHostName())),
-        Listener(values, _dns, $"127.0.0.1:{DnsPort}"),
-        ServerOptionsParser.Port("--mesh-port", values.Value(_meshPort, "51820")))
+        Path.GetFullPath(values.GetValue(_dataDir, "/var/lib/gantry")),
+        ParseEngineAddress(values),
+        ServerOptionsParser.ParseHost(_advertise.Name, values.GetValue(_advertise, AdvertiseAddressDetector.Detect())),
+        NodeOptionParser.ParseName(values.GetValue(_name, Dns.GetHostName())),
+        ParseListener(values, _dns, $"127.0.0.1:{DnsPort}"),
+        ServerOptionsParser.ParsePort("--mesh-port", values.GetValue(_meshPort, "51820")))
     {
-        IsAdvertiseDetected = values.Given(_advertise) is null,
+        IsAdvertiseDetected = values.FindValue(_advertise) is null,
         Ingress = new IngressListenerSettings(
-            Listener(values, _ingress, $"[::]:{HttpPort}"),
-            Listener(values, _ingressTls, $"[::]:{HttpsPort}"))
+            ParseListener(values, _ingress, $"[::]:{HttpPort}"),
+            ParseListener(values, _ingressTls, $"[::]:{HttpsPort}"))
         {
-            TrustedProxies = [.. Ranges(values.Value(_ingressProxies, ""))],
+            TrustedProxies = [.. ParseRanges(values.GetValue(_ingressProxies, ""))],
             Limits = _ingressLimits.Read(values),
         },
     };
 
     /// <returns>Null for <c>off</c>.</returns>
-    public static IPEndPoint? Listener(LayeredConfiguration values, Option<string?> option, string otherwise) =>
-        values.Value(option, otherwise) is var address && address == "off" ? null : ServerOptionsParser.Endpoint(option.Name, address);
+    public static IPEndPoint? ParseListener(LayeredConfiguration values, Option<string?> option, string otherwise) =>
+        values.GetValue(option, otherwise) is var address && address == "off" ? null : ServerOptionsParser.ParseEndpoint(option.Name, address);
 
-    private IEnumerable<string> Ranges(string text) =>
+    private IEnumerable<string> ParseRanges(string text) =>
         from word in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         select IpRangeNormalizer.Normalize(word)
             ?? throw new CliException(ExitCode.Usage, $"{_ingressProxies.Name} must contain IP addresses or ranges such as 192.0.2.0/24, but '{word}' is neither.");
 
-    private EngineAddress EngineOf(LayeredConfiguration values)
+    private EngineAddress ParseEngineAddress(LayeredConfiguration values)
     {
         try
         {
-            return EngineAddress.From(values.Given(_engine), values.Variable("DOCKER_HOST"));
+            return EngineAddress.From(values.FindValue(_engine), values.GetVariable("DOCKER_HOST"));
         }
         catch (FormatException wrong)
         {

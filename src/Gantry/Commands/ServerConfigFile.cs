@@ -17,13 +17,13 @@ internal static class ServerConfigFile
             return new Dictionary<string, string>();
 
         var file = path ?? DefaultPath;
-        var values = YamlSettingsReader.Read(file, TextOf(file), names, out var problems);
+        var values = YamlSettingsReader.Read(file, ReadText(file), names, out var problems);
         return problems.Count == 0
             ? values
             : throw new CliException(ExitCode.Usage, $"Invalid configuration file {file}.") { Details = [.. problems.Select(p => $"{p}")] };
     }
 
-    private static string TextOf(string file)
+    private static string ReadText(string file)
     {
         try
         {

@@ -13,20 +13,20 @@ internal static class ServerOptionsParser
     private const int LongestSocketPath = 107;
 
     /// <exception cref="CliException">The address or port is missing or invalid.</exception>
-    public static IPEndPoint Endpoint(string flag, string text) =>
+    public static IPEndPoint ParseEndpoint(string flag, string text) =>
         IPEndPoint.TryParse(text, out var endpoint) && endpoint.Port != 0
             ? endpoint
             : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid address and port.", "Use an address such as 127.0.0.1:4000 or [::1]:4000.");
 
     /// <exception cref="CliException">Not a port number.</exception>
-    public static int Port(string flag, string text) => ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) && port != 0
+    public static int ParsePort(string flag, string text) => ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) && port != 0
         ? port
         : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid port.", "Use a number from 1 to 65535.");
 
     /// <param name="directory">Null: Let's Encrypt.</param>
     /// <param name="roots">A file; null: none.</param>
     /// <exception cref="CliException">The address is no URL, or the file cannot be read.</exception>
-    public static AcmeSettings Acme(string? directory, string? email, string? roots)
+    public static AcmeSettings ParseAcme(string? directory, string? email, string? roots)
     {
         var address = AcmeSettings.LetsEncrypt;
         if (directory is not null && !(Uri.TryCreate(directory, UriKind.Absolute, out address) && address.Scheme == Uri.UriSchemeHttps))
@@ -43,7 +43,7 @@ internal static class ServerOptionsParser
 
     /// <returns>The first line of the file.</returns>
     /// <exception cref="CliException">The file cannot be read or is empty.</exception>
-    public static string Passphrase(string file)
+    public static string ReadPassphrase(string file)
     {
         try
         {
@@ -59,7 +59,7 @@ internal static class ServerOptionsParser
 
     /// <returns>The absolute path.</returns>
     /// <exception cref="CliException">It is longer than the limit for sockets.</exception>
-    public static string SocketPath(string text)
+    public static string ParseSocketPath(string text)
     {
         var path = Path.GetFullPath(text);
         var length = Encoding.UTF8.GetByteCount(path);
@@ -69,7 +69,7 @@ internal static class ServerOptionsParser
     }
 
     /// <exception cref="CliException">It is neither an IP address nor a DNS name.</exception>
-    public static string Host(string flag, string text) => Uri.CheckHostName(text) is UriHostNameType.IPv4 or UriHostNameType.IPv6 or UriHostNameType.Dns
+    public static string ParseHost(string flag, string text) => Uri.CheckHostName(text) is UriHostNameType.IPv4 or UriHostNameType.IPv6 or UriHostNameType.Dns
         ? text
         : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid IP address or DNS name.", "Use a value such as 192.0.2.1, 2001:db8::1 or gantry.example.com, without a port.");
 }

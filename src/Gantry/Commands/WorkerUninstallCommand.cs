@@ -28,21 +28,21 @@ internal static class WorkerUninstallCommand
         command.SetAction(async (parsed, ct) =>
         {
             var values = new LayeredConfiguration(parsed, environment, new Dictionary<string, string>());
-            var folder = Path.GetFullPath(values.Value(dataDir, "/var/lib/gantry"));
+            var folder = Path.GetFullPath(values.GetValue(dataDir, "/var/lib/gantry"));
             var node = new NodeCredentialsStore(folder).Read() ?? throw new CliException(ExitCode.NotFound, $"{folder} is not the data directory of a worker.", "Specify the data directory with --data-dir.");
-            using var held = await WorkerSingleInstanceLock.TakeAsync(folder, TimeSpan.Zero, TimeProvider.System, ct);
+            using var held = await WorkerSingleInstanceLock.AcquireAsync(folder, TimeSpan.Zero, TimeProvider.System, ct);
             var printer = new Printer(environment);
-            if (!parsed.GetValue(yes) && !await ConfirmationPrompt.OfAsync(printer, $"Remove all containers of node {node.Name} and the data directory {folder}?", ct))
+            if (!parsed.GetValue(yes) && !await ConfirmationPrompt.ConfirmAsync(printer, $"Remove all containers of node {node.Name} and the data directory {folder}?", ct))
                 return ExitCode.Error;
 
-            using var docker = new DockerEngine(EngineAddress.From(values.Given(engine), values.Variable("DOCKER_HOST")), TimeProvider.System);
+            using var docker = new DockerEngine(EngineAddress.From(values.FindValue(engine), values.GetVariable("DOCKER_HOST")), TimeProvider.System);
             var (containers, networks) = await RemoveAsync(docker, node.ClusterId, ct);
             await new PortRouteReconciler(node.ClusterId[..RandomId.ShownLength], NullLogger<PortRouteReconciler>.Instance).RemoveAllAsync(ct);
-            await new MeshInterface(WorkerComponents.MeshNameOf(node.Id), key: null).RemoveAsync(ct);
-            TaskSecretFiles.RemoveFolder(TaskSecretFiles.FolderOf(node.Id));
+            await new MeshInterface(WorkerComponents.GetMeshInterfaceName(node.Id), key: null).RemoveAsync(ct);
+            TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(node.Id));
             Directory.Delete(folder, recursive: true);
-            printer.Line($"Removed {containers} containers, {networks} networks, the firewall rules and the data directory {folder}.");
-            printer.Note($"The cluster still lists the node. Remove it with 'gantry node rm {node.Name}'.");
+            printer.WriteLine($"Removed {containers} containers, {networks} networks, the firewall rules and the data directory {folder}.");
+            printer.WriteNote($"The cluster still lists the node. Remove it with 'gantry node rm {node.Name}'.");
             return ExitCode.Ok;
         });
         return command;
@@ -50,7 +50,7 @@ internal static class WorkerUninstallCommand
 
     private static async Task<(int Containers, int Networks)> RemoveAsync(DockerEngine engine, string clusterId, CancellationToken ct)
     {
-        var ours = EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}");
+        var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}");
         var containers = await engine.Containers.ListAsync(ours, all: true, ct);
         foreach (var container in containers)
             await engine.Containers.RemoveAsync(container.Id, force: true, volumes: false, ct);

@@ -7,7 +7,7 @@ internal static class CgroupCheck
 {
     private static readonly string[] Needed = ["cpu", "memory", "pids"];
 
-    public static DoctorCheck Of(CgroupProbeResult cgroups)
+    public static DoctorCheck Evaluate(CgroupProbeResult cgroups)
     {
         if (cgroups.Version is not { } version)
             return DoctorCheck.Fail("cgroup", "No cgroups are mounted.", "Run mount -t cgroup2 none /sys/fs/cgroup, and restart Docker.");

@@ -13,9 +13,9 @@ internal static class ClockCheck
 
     /// <param name="difference">The other clock minus ours.</param>
     /// <param name="other">The owner of the other clock: <c>manager</c>, <c>server</c>.</param>
-    public static DoctorCheck Of(TimeSpan difference, string other)
+    public static DoctorCheck Evaluate(TimeSpan difference, string other)
     {
-        var found = $"{AgeFormatter.Short(difference.Duration())} {(difference < TimeSpan.Zero ? "ahead of" : "behind")} the {other}'s";
+        var found = $"{AgeFormatter.FormatShort(difference.Duration())} {(difference < TimeSpan.Zero ? "ahead of" : "behind")} the {other}'s";
         if (difference.Duration() > Refused)
             return DoctorCheck.Fail("clock", $"The clock is {found}: certificates and tokens are rejected.", Synchronise);
         return difference.Duration() > Misleading
@@ -24,7 +24,7 @@ internal static class ClockCheck
     }
 
     /// <param name="service">The service that sets the clock; null if none is known.</param>
-    public static DoctorCheck Of(string? service) => service is null
+    public static DoctorCheck Evaluate(string? service) => service is null
         ? DoctorCheck.Warn("clock", "No time synchronization service is running: the clock may drift by minutes within weeks.", "apt-get install chrony (dnf install chrony, apk add chrony). Not needed in a container or virtual machine whose host synchronizes the clock.")
         : DoctorCheck.Pass("clock", $"synchronized by {service}");
 }

@@ -8,15 +8,15 @@ internal static class DataFolderCheck
     private const UnixFileMode OfOthers =
         UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
 
-    public static IEnumerable<DoctorCheck> Of(DataFolderProbeResult folder, bool isRoot)
+    public static IEnumerable<DoctorCheck> Evaluate(DataFolderProbeResult folder, bool isRoot)
     {
-        yield return RoleOf(folder);
-        yield return ModeOf(folder);
+        yield return CheckRole(folder);
+        yield return CheckMode(folder);
         if (!isRoot)
             yield return DoctorCheck.Warn("user", "Not running as root, so some processes and the content of the data directory may not be visible.", "sudo gantry doctor");
     }
 
-    private static DoctorCheck RoleOf(DataFolderProbeResult folder) => folder switch
+    private static DoctorCheck CheckRole(DataFolderProbeResult folder) => folder switch
     {
         { Problem: { } problem } => DoctorCheck.Fail("role", problem, "Restore the data directory from a backup, or follow the instructions in the message."),
         { HasServer: true, HasNode: true } => DoctorCheck.Warn(
@@ -27,14 +27,14 @@ internal static class DataFolderCheck
         _ => DoctorCheck.Pass("role", $"not set up yet: {folder.Path} has no data of a server or worker"),
     };
 
-    private static DoctorCheck ModeOf(DataFolderProbeResult folder)
+    private static DoctorCheck CheckMode(DataFolderProbeResult folder)
     {
         if (folder.Mode is not { } mode)
             return DoctorCheck.Pass("data directory", "does not exist yet, will be created at the first start");
         return (mode & OfOthers) == UnixFileMode.None
-            ? DoctorCheck.Pass("data directory", $"mode {Octal(mode)}")
-            : DoctorCheck.Fail("data directory", $"{folder.Path} has mode {Octal(mode)}: other users can read keys and state.", $"chmod 700 {folder.Path}");
+            ? DoctorCheck.Pass("data directory", $"mode {FormatOctal(mode)}")
+            : DoctorCheck.Fail("data directory", $"{folder.Path} has mode {FormatOctal(mode)}: other users can read keys and state.", $"chmod 700 {folder.Path}");
     }
 
-    private static string Octal(UnixFileMode mode) => "0" + Convert.ToString((int)mode & 0x1ff, 8).PadLeft(3, '0');
+    private static string FormatOctal(UnixFileMode mode) => "0" + Convert.ToString((int)mode & 0x1ff, 8).PadLeft(3, '0');
 }

@@ -10,10 +10,10 @@ internal static class DiskSpaceCheck
     private const double NoShare = 0.02;
     private const long LeastBytes = 500_000_000;
 
-    public static DoctorCheck Of(DiskSpaceProbeResult disk)
+    public static DoctorCheck Evaluate(DiskSpaceProbeResult disk)
     {
         var share = disk.TotalBytes == 0 ? 0 : (double)disk.FreeBytes / disk.TotalBytes;
-        var found = $"{ByteSizeFormatter.Text(disk.FreeBytes)} of {ByteSizeFormatter.Text(disk.TotalBytes)} free ({Math.Floor(share * 100):0} %)";
+        var found = $"{ByteSizeFormatter.Format(disk.FreeBytes)} of {ByteSizeFormatter.Format(disk.TotalBytes)} free ({Math.Floor(share * 100):0} %)";
         var fix = disk.What == "engine disk"
             ? "Remove stopped containers and unused images with docker system prune, or enlarge the disk."
             : $"Free some space (du -xh --max-depth=2 {disk.Folder} shows the largest directories), or enlarge the disk.";

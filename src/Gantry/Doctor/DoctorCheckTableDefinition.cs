@@ -12,7 +12,7 @@ internal static class DoctorCheckTableDefinition
         check => check.Name,
         [
             new("CHECK", (check, _) => check.Name),
-            new("RESULT", (check, _) => Text(check.Result).ToUpperInvariant()),
+            new("RESULT", (check, _) => FormatResult(check.Result).ToUpperInvariant()),
             new("DETAIL", (check, _) => check.Detail),
             new("FIX", (check, _) => check.Fix ?? ""),
         ],
@@ -20,10 +20,10 @@ internal static class DoctorCheckTableDefinition
         {
             ["name"] = new(check => [check.Name], FilterMatchMode.Part),
             ["part"] = new(check => [check.Part == DoctorCheckComponent.Machine ? "machine" : "server"]),
-            ["result"] = new(check => [Text(check.Result)]),
+            ["result"] = new(check => [FormatResult(check.Result)]),
         });
 
-    private static string Text(DoctorCheckResult result) => result switch
+    private static string FormatResult(DoctorCheckResult result) => result switch
     {
         DoctorCheckResult.Pass => "pass",
         DoctorCheckResult.Warn => "warn",

@@ -23,7 +23,7 @@ internal sealed class DoctorOptions
     private readonly Option<string?> _dataDir = TextOption.Create("--data-dir", "Data directory of the server or worker (default /var/lib/gantry)", "DIR");
     private readonly Option<string?> _engine = TextOption.Create("--engine", "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)", "unix://PATH");
     private readonly Option<string?> _manager = TextOption.Create("--manager", "Address of the manager to check (default: the one stored in the data directory)", "https://HOST:4000");
-    private readonly Option<string?> _config = ServerAndWorkerOptions.Config();
+    private readonly Option<string?> _config = ServerAndWorkerOptions.CreateConfigOption();
 
     public void AddTo(Command command) => command.With(_dataDir, _engine, _manager, _config);
 
@@ -33,18 +33,18 @@ internal sealed class DoctorOptions
     {
         var file = ServerConfigFile.Read(session.Get(_config), FileNames);
         return new MachineProbeSettings(
-            Path.GetFullPath(Value(session.Get(_dataDir), "data-dir", "/var/lib/gantry")),
-            EngineOf(session, Value(session.Get(_engine), "engine", "")),
-            ManagerOf(session.Get(_manager)),
-            ServerOptionsParser.Endpoint("--api-listen", Value(null, "api-listen", "0.0.0.0:4000")),
-            ServerOptionsParser.Endpoint("--telemetry-listen", Value(null, "telemetry-listen", "127.0.0.1:4002")),
-            NamesOf(Value(null, "dns-listen", "127.0.0.1:5300")));
+            Path.GetFullPath(ResolveValue(session.Get(_dataDir), "data-dir", "/var/lib/gantry")),
+            ParseEngineAddress(session, ResolveValue(session.Get(_engine), "engine", "")),
+            ParseManagerAddress(session.Get(_manager)),
+            ServerOptionsParser.ParseEndpoint("--api-listen", ResolveValue(null, "api-listen", "0.0.0.0:4000")),
+            ServerOptionsParser.ParseEndpoint("--telemetry-listen", ResolveValue(null, "telemetry-listen", "127.0.0.1:4002")),
+            ParseDnsEndpoint(ResolveValue(null, "dns-listen", "127.0.0.1:5300")));
 
-        string Value(string? typed, string name, string otherwise) =>
+        string ResolveValue(string? typed, string name, string otherwise) =>
             typed ?? session.Environment.Variable($"GANTRY_{name.ToUpperInvariant().Replace('-', '_')}") ?? file.GetValueOrDefault(name) ?? otherwise;
     }
 
-    private static EngineAddress EngineOf(CommandContext session, string text)
+    private static EngineAddress ParseEngineAddress(CommandContext session, string text)
     {
         try
         {
@@ -52,11 +52,11 @@ internal sealed class DoctorOptions
         }
         catch (FormatException wrong)
         {
-            throw CliException.Usage(wrong.Message);
+            throw CliException.CreateUsageError(wrong.Message);
         }
     }
 
-    private static Uri? ManagerOf(string? text) => text is null ? null : NodeOptionParser.ParseManagerAddress("--manager", text);
+    private static Uri? ParseManagerAddress(string? text) => text is null ? null : NodeOptionParser.ParseManagerAddress("--manager", text);
 
-    private static IPEndPoint? NamesOf(string text) => text == "off" ? null : ServerOptionsParser.Endpoint("--dns-listen", text);
+    private static IPEndPoint? ParseDnsEndpoint(string text) => text == "off" ? null : ServerOptionsParser.ParseEndpoint("--dns-listen", text);
 }

@@ -7,7 +7,7 @@ namespace Gantry.Doctor;
 internal static class EngineCheck
 {
     /// <param name="address">As <c>unix:///PATH</c>.</param>
-    public static DoctorCheck Of(string address, EngineConnectionResult engine) => engine switch
+    public static DoctorCheck Evaluate(string address, EngineConnectionResult engine) => engine switch
     {
         EngineConnectionResult.NoSocket => DoctorCheck.Fail(
             "engine", $"No Docker socket found at {address}.",

@@ -19,32 +19,32 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
     public async Task<EngineProbeResult> ReadAsync(CancellationToken ct)
     {
         if (!File.Exists(address.SocketPath))
-            return EngineProbeResult.Of(new EngineConnectionResult.NoSocket());
+            return EngineProbeResult.FromConnection(new EngineConnectionResult.NoSocket());
         using var engine = new DockerEngine(address, time, EngineTimeouts.Default with { Ping = Patience, Call = Patience });
         try
         {
             var api = await engine.PingAsync(ct);
-            var version = await engine.VersionAsync(ct);
-            var info = await engine.InfoAsync(ct);
+            var version = await engine.GetVersionAsync(ct);
+            var info = await engine.GetInfoAsync(ct);
             var networks = await engine.Networks.ListAsync(EngineObjectFilter.None, ct);
             var told = new EngineConnectionResult.Available(
                 version.Version, $"{api}", info.OsType ?? version.Os ?? "linux", info.SecurityOptions.Any(o => o.Contains("rootless", StringComparison.Ordinal)), info.Driver ?? "");
             return new EngineProbeResult(
-                told, info.DockerRootDir, networks.FirstOrDefault(n => n.Name == OwnNetwork)?.Options.GetValueOrDefault(BridgeName), [.. networks.SelectMany(GatewaysOf)]);
+                told, info.DockerRootDir, networks.FirstOrDefault(n => n.Name == OwnNetwork)?.Options.GetValueOrDefault(BridgeName), [.. networks.SelectMany(GetGateways)]);
         }
         catch (EngineException failed)
         {
-            return EngineProbeResult.Of(AnswerOf(failed));
+            return EngineProbeResult.FromConnection(ToConnectionResult(failed));
         }
     }
 
-    private static IEnumerable<IPAddress> GatewaysOf(NetworkDetails network) =>
+    private static IEnumerable<IPAddress> GetGateways(NetworkDetails network) =>
         from pool in network.Labels.ContainsKey(GantryObjectLabels.Cluster) ? network.Addressing?.Config ?? [] : []
         let gateway = IPAddress.TryParse(pool.Gateway, out var parsed) ? parsed : null
         where gateway is not null
         select gateway;
 
-    private static EngineConnectionResult AnswerOf(EngineException failed) => failed.Failure switch
+    private static EngineConnectionResult ToConnectionResult(EngineException failed) => failed.Failure switch
     {
         EngineFailureReason.Unreachable when failed.InnerException?.InnerException is SocketException { SocketErrorCode: SocketError.AccessDenied } => new EngineConnectionResult.PermissionDenied(),
         EngineFailureReason.Unreachable or EngineFailureReason.Refused or EngineFailureReason.PullStalled => new EngineConnectionResult.Unresponsive(failed.Reason.TrimEnd('.')),
@@ -60,7 +60,7 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
 /// <param name="Gateways">This machine's addresses on Gantry's networks, where its DNS server listens.</param>
 internal sealed record EngineProbeResult(EngineConnectionResult Answer, string? RootFolder, string? Bridge, IReadOnlyList<IPAddress> Gateways)
 {
-    public static EngineProbeResult Of(EngineConnectionResult answer) => new(answer, null, null, []);
+    public static EngineProbeResult FromConnection(EngineConnectionResult answer) => new(answer, null, null, []);
 }
 
 /// <summary>The result of connecting to the engine.</summary>

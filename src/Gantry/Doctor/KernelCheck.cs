@@ -11,16 +11,16 @@ internal static class KernelCheck
     /// <summary>All features that a probe should look for.</summary>
     public static readonly IReadOnlyList<string> Features = ["overlay", "bridge", "veth", "nf_tables", "br_netfilter", "tun"];
 
-    public static IEnumerable<DoctorCheck> Of(KernelProbeResult kernel, bool engineRuns)
+    public static IEnumerable<DoctorCheck> Evaluate(KernelProbeResult kernel, bool engineRuns)
     {
-        yield return VersionOf(kernel.Release);
-        yield return FeaturesOf(kernel);
-        yield return ToolsOf(kernel);
-        yield return MeshOf(kernel);
-        yield return ForwardingOf(kernel, engineRuns);
+        yield return CheckVersion(kernel.Release);
+        yield return CheckFeatures(kernel);
+        yield return CheckTools(kernel);
+        yield return CheckMesh(kernel);
+        yield return CheckForwarding(kernel, engineRuns);
     }
 
-    private static DoctorCheck VersionOf(string release)
+    private static DoctorCheck CheckVersion(string release)
     {
         var digits = release.Split('.', 3) is [var major, var minor, ..] ? $"{major}.{string.Concat(minor.TakeWhile(char.IsAsciiDigit))}" : release;
         return Version.TryParse(digits, out var version) && version < OldestTried
@@ -28,26 +28,26 @@ internal static class KernelCheck
             : DoctorCheck.Pass("kernel", $"Linux {release}");
     }
 
-    private static DoctorCheck FeaturesOf(KernelProbeResult kernel)
+    private static DoctorCheck CheckFeatures(KernelProbeResult kernel)
     {
         var absent = Features.Where(f => kernel.Features.GetValueOrDefault(f) == false).ToList();
         var needed = absent.Where(f => f is "bridge" or "veth" or "nf_tables").ToList();
         if (needed.Count > 0)
         {
             return DoctorCheck.Fail(
-                "kernel features", $"Missing kernel features: {string.Join(", ", needed)}. Without them, {WhatFor(needed)}.",
+                "kernel features", $"Missing kernel features: {string.Join(", ", needed)}. Without them, {DescribeFeatures(needed)}.",
                 $"Run modprobe -a {string.Join(' ', needed)}; if that fails, install the distribution's full kernel (linux-image-amd64, linux-modules-extra).");
         }
 
         if (absent.Count > 0)
-            return DoctorCheck.Warn("kernel features", $"Missing kernel features: {string.Join(", ", absent)}. Without them, {WhatFor(absent)}.", $"Run modprobe -a {string.Join(' ', absent)}, and add the names to /etc/modules-load.d/gantry.conf.");
+            return DoctorCheck.Warn("kernel features", $"Missing kernel features: {string.Join(", ", absent)}. Without them, {DescribeFeatures(absent)}.", $"Run modprobe -a {string.Join(' ', absent)}, and add the names to /etc/modules-load.d/gantry.conf.");
         var unknown = Features.Where(f => kernel.Features.GetValueOrDefault(f) is null).ToList();
         return unknown.Count > 0
             ? DoctorCheck.Warn("kernel features", $"Cannot determine whether the kernel supports {string.Join(", ", unknown)}.", $"Check with: modprobe -a {string.Join(' ', unknown)}")
             : DoctorCheck.Pass("kernel features", string.Join(", ", Features));
     }
 
-    private static string WhatFor(IEnumerable<string> features) => string.Join("; ", features.Select(f => f switch
+    private static string DescribeFeatures(IEnumerable<string> features) => string.Join("; ", features.Select(f => f switch
     {
         "overlay" => "Docker needs more disk space and time for images",
         "bridge" or "veth" => "containers have no network",
@@ -57,7 +57,7 @@ internal static class KernelCheck
         _ => "some features do not work",
     }).Distinct());
 
-    private static DoctorCheck ToolsOf(KernelProbeResult kernel) => kernel switch
+    private static DoctorCheck CheckTools(KernelProbeResult kernel) => kernel switch
     {
         { HasNft: false } => DoctorCheck.Fail("packet rules", "The nftables library is missing: ports cannot be published.", "apt-get install nftables (dnf install nftables, apk add nftables)"),
         { HasIptables: false } => DoctorCheck.Warn(
@@ -65,11 +65,11 @@ internal static class KernelCheck
         _ => DoctorCheck.Pass("packet rules", "nftables and iptables"),
     };
 
-    private static DoctorCheck MeshOf(KernelProbeResult kernel) => kernel.HasWireGuard
+    private static DoctorCheck CheckMesh(KernelProbeResult kernel) => kernel.HasWireGuard
         ? DoctorCheck.Pass("wireguard", "wg")
         : DoctorCheck.Warn("wireguard", "The wg command is missing: containers on different machines cannot reach each other.", "apt-get install wireguard-tools wireguard-go (dnf install wireguard-tools, apk add wireguard-tools-wg)");
 
-    private static DoctorCheck ForwardingOf(KernelProbeResult kernel, bool engineRuns)
+    private static DoctorCheck CheckForwarding(KernelProbeResult kernel, bool engineRuns)
     {
         if (kernel.ForwardsPackets)
             return DoctorCheck.Pass("forwarding", "net.ipv4.ip_forward is 1");

@@ -12,8 +12,8 @@ internal static class KernelProbe
     public static async Task<KernelProbeResult> ReadAsync(CancellationToken ct)
     {
         var release = (await File.ReadAllTextAsync("/proc/sys/kernel/osrelease", ct)).Trim();
-        var config = await ConfigAsync(release, ct);
-        var modules = await ModulesAsync(release, ct);
+        var config = await ReadConfigAsync(release, ct);
+        var modules = await ReadModulesAsync(release, ct);
         return new KernelProbeResult(
             release,
             KernelCheck.Features.ToDictionary(f => f, f => Has(f, config, modules)),
@@ -25,7 +25,7 @@ internal static class KernelProbe
 
     private static bool? Has(string feature, IReadOnlySet<string>? config, IReadOnlySet<string>? modules)
     {
-        if (Directory.Exists($"/sys/module/{feature}") || IsSeen(feature) || config?.Contains(OptionOf(feature)) == true || modules?.Contains(feature) == true)
+        if (Directory.Exists($"/sys/module/{feature}") || IsSeen(feature) || config?.Contains(GetConfigOption(feature)) == true || modules?.Contains(feature) == true)
             return true;
         return config is null && modules is null ? null : false;
     }
@@ -38,7 +38,7 @@ internal static class KernelProbe
         _ => false,
     };
 
-    private static string OptionOf(string feature) => feature switch
+    private static string GetConfigOption(string feature) => feature switch
     {
         "overlay" => "OVERLAY_FS",
         "br_netfilter" => "BRIDGE_NETFILTER",
@@ -46,16 +46,16 @@ internal static class KernelProbe
     };
 
     /// <returns>Built-in options; null if the kernel's configuration is not available.</returns>
-    private static async Task<IReadOnlySet<string>?> ConfigAsync(string release, CancellationToken ct)
+    private static async Task<IReadOnlySet<string>?> ReadConfigAsync(string release, CancellationToken ct)
     {
-        var text = await UnzippedOrNullAsync("/proc/config.gz", ct) ?? await ReadOrNullAsync($"/boot/config-{release}", ct);
+        var text = await TryReadGzipAsync("/proc/config.gz", ct) ?? await ReadOrNullAsync($"/boot/config-{release}", ct);
         return text?.Split('\n')
             .Where(l => l.StartsWith("CONFIG_", StringComparison.Ordinal) && l.EndsWith("=y", StringComparison.Ordinal))
             .Select(l => l["CONFIG_".Length..^2]).ToHashSet();
     }
 
     /// <returns>Modules that are built in or loadable; null if there is no list of them.</returns>
-    private static async Task<IReadOnlySet<string>?> ModulesAsync(string release, CancellationToken ct)
+    private static async Task<IReadOnlySet<string>?> ReadModulesAsync(string release, CancellationToken ct)
     {
         var files = new[] { "modules.builtin", "modules.dep" };
         var texts = await Task.WhenAll(files.Select(f => ReadOrNullAsync($"/lib/modules/{release}/{f}", ct)));
@@ -68,7 +68,7 @@ internal static class KernelProbe
     private static bool HasTool(string name) =>
         ToolFolders.Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')).Any(f => File.Exists(Path.Combine(f, name)));
 
-    private static async Task<string?> UnzippedOrNullAsync(string path, CancellationToken ct)
+    private static async Task<string?> TryReadGzipAsync(string path, CancellationToken ct)
     {
         try
         {

@@ -6,18 +6,18 @@ namespace Gantry.Doctor;
 internal static class MachineChecks
 {
     /// <param name="engine">The engine's address, as <c>unix:///PATH</c>.</param>
-    public static IReadOnlyList<DoctorCheck> Of(MachineProbeResult machine, string engine, DateTimeOffset now) =>
+    public static IReadOnlyList<DoctorCheck> Evaluate(MachineProbeResult machine, string engine, DateTimeOffset now) =>
     [
-        .. DataFolderCheck.Of(machine.Folder, machine.IsRoot),
-        EngineCheck.Of(engine, machine.Engine),
-        CgroupCheck.Of(machine.Cgroups),
-        .. KernelCheck.Of(machine.Kernel, machine.Engine is EngineConnectionResult.Available),
-        .. machine.Ports.Select(PortCheck.Of),
-        .. machine.Disks.Select(DiskSpaceCheck.Of),
-        MemoryCheck.Of(machine.Memory),
-        machine.Manager?.ClockDifference is { } difference ? ClockCheck.Of(difference, "manager") : ClockCheck.Of(machine.TimeService),
-        MtuCheck.Of(machine.Links),
-        .. ManagerCheck.Of(machine.Manager),
-        .. WorkerCertificateCheck.Of(machine.Folder, now),
+        .. DataFolderCheck.Evaluate(machine.Folder, machine.IsRoot),
+        EngineCheck.Evaluate(engine, machine.Engine),
+        CgroupCheck.Evaluate(machine.Cgroups),
+        .. KernelCheck.Evaluate(machine.Kernel, machine.Engine is EngineConnectionResult.Available),
+        .. machine.Ports.Select(PortCheck.Evaluate),
+        .. machine.Disks.Select(DiskSpaceCheck.Evaluate),
+        MemoryCheck.Evaluate(machine.Memory),
+        machine.Manager?.ClockDifference is { } difference ? ClockCheck.Evaluate(difference, "manager") : ClockCheck.Evaluate(machine.TimeService),
+        MtuCheck.Evaluate(machine.Links),
+        .. ManagerCheck.Evaluate(machine.Manager),
+        .. WorkerCertificateCheck.Evaluate(machine.Folder, now),
     ];
 }

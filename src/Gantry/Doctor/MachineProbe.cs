@@ -22,20 +22,20 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
             await KernelProbe.ReadAsync(ct),
             await PortProbe.ReadAsync(target, folder, engine.Gateways, ct),
             [.. disks.OfType<DiskSpaceProbeResult>()],
-            Memory(),
+            ProbeMemory(),
             MtuProbe.Read(engine.Bridge),
             manager is null ? null : await new ManagerProbe(manager, credentials?.Authorities, time).ReadAsync(ct),
             TimeServiceProbe.Find());
     }
 
-    private static MemoryProbeResult Memory()
+    private static MemoryProbeResult ProbeMemory()
     {
         var reader = new HostUsageReader("/proc");
         return new MemoryProbeResult(reader.ReadFacts().MemoryBytes, reader.Read(reader.ReadCpuTimes(), earlier: null).MemoryAvailableBytes);
     }
 
     /// <summary>Determines the machine's role from its data folder only.</summary>
-    public DataFolderProbeResult Folder() => ReadFolder().Facts;
+    public DataFolderProbeResult ProbeDataFolder() => ReadFolder().Facts;
 
     private (DataFolderProbeResult Facts, NodeCredentials? Credentials) ReadFolder()
     {
@@ -48,7 +48,7 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
             _ = Directory.EnumerateFileSystemEntries(path).FirstOrDefault();
             var facts = new DataFolderProbeResult(path, mode, HasServer: File.Exists(Path.Combine(path, "state.db")));
             return new NodeCredentialsStore(path).Read() is { } credentials
-                ? (facts with { HasNode = true, CertificateEnd = Utc(credentials.Certificate.NotAfter), RenewAt = credentials.RenewAt }, credentials)
+                ? (facts with { HasNode = true, CertificateEnd = ToUtc(credentials.Certificate.NotAfter), RenewAt = credentials.RenewAt }, credentials)
                 : (facts, null);
         }
         catch (InvalidDataException damaged)
@@ -61,7 +61,7 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
         }
     }
 
-    private static DateTimeOffset Utc(DateTime local) => new(local.ToUniversalTime());
+    private static DateTimeOffset ToUtc(DateTime local) => new(local.ToUniversalTime());
 }
 
 /// <summary>What to examine on this machine: the values from the command line, else those that a server or worker here would use.</summary>

@@ -23,7 +23,7 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
     {
         try
         {
-            return await TimeoutRunner.WithinAsync(Patience, time, QueryAsync, ct);
+            return await TimeoutRunner.RunAsync(Patience, time, QueryAsync, ct);
         }
         catch (TimeoutException)
         {
@@ -33,24 +33,24 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
         {
             return _isTrusted == false
                 ? new ManagerProbeResult(Address, null, IsTrusted: false)
-                : new ManagerProbeResult(Address, $"Cannot reach {Address}: {Innermost(failed).Message}", IsTrusted: null);
+                : new ManagerProbeResult(Address, $"Cannot reach {Address}: {GetInnermostException(failed).Message}", IsTrusted: null);
         }
     }
 
     private async Task<ManagerProbeResult> QueryAsync(CancellationToken ct)
     {
-        using var handler = new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false, ConnectTimeout = Patience, SslOptions = Tls() };
+        using var handler = new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false, ConnectTimeout = Patience, SslOptions = CreateTlsOptions() };
         using var client = new HttpClient(handler) { BaseAddress = manager };
         using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/link/authority") { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
         using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
         var difference = answer.Headers.Date is { } there ? there - time.GetUtcNow() : (TimeSpan?)null;
-        return new ManagerProbeResult(Address, null, known is null ? null : _isTrusted, known is null ? await AuthorityAsync(answer, ct) : null, difference);
+        return new ManagerProbeResult(Address, null, known is null ? null : _isTrusted, known is null ? await ReadAuthorityAsync(answer, ct) : null, difference);
     }
 
-    private SslClientAuthenticationOptions Tls()
+    private SslClientAuthenticationOptions CreateTlsOptions()
     {
         // Without a known CA the other side is not authenticated: its fingerprint is shown to the user, and nothing is sent.
-        var options = known is null ? new SslClientAuthenticationOptions() : ManagerCertificateValidator.Options(known, own: null);
+        var options = known is null ? new SslClientAuthenticationOptions() : ManagerCertificateValidator.CreateOptions(known, own: null);
         var judge = options.RemoteCertificateValidationCallback;
         options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
         {
@@ -60,7 +60,7 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
         return options;
     }
 
-    private static async Task<string?> AuthorityAsync(HttpResponseMessage answer, CancellationToken ct)
+    private static async Task<string?> ReadAuthorityAsync(HttpResponseMessage answer, CancellationToken ct)
     {
         var bytes = new byte[LongestAuthorities];
         await using var body = await answer.Content.ReadAsStreamAsync(ct);
@@ -78,5 +78,5 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
         return shown is [var first, ..] ? Convert.ToHexStringLower(SHA256.HashData(first.RawData)) : null;
     }
 
-    private static Exception Innermost(Exception failure) => failure.InnerException is { } inner ? Innermost(inner) : failure;
+    private static Exception GetInnermostException(Exception failure) => failure.InnerException is { } inner ? GetInnermostException(inner) : failure;
 }

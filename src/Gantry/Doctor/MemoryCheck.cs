@@ -8,9 +8,9 @@ internal static class MemoryCheck
 {
     private const double LowShare = 0.10;
 
-    public static DoctorCheck Of(MemoryProbeResult memory)
+    public static DoctorCheck Evaluate(MemoryProbeResult memory)
     {
-        var found = $"{ByteSizeFormatter.Text(memory.AvailableBytes)} of {ByteSizeFormatter.Text(memory.TotalBytes)} available";
+        var found = $"{ByteSizeFormatter.Format(memory.AvailableBytes)} of {ByteSizeFormatter.Format(memory.TotalBytes)} available";
         return memory.TotalBytes > 0 && memory.AvailableBytes < memory.TotalBytes * LowShare
             ? DoctorCheck.Warn("memory", $"{found}: the kernel may soon kill processes.", "Find the tasks that use the most memory with gantry top. Set memory limits for services, or add a node.")
             : DoctorCheck.Pass("memory", found);

@@ -5,7 +5,7 @@ namespace Gantry.Doctor;
 /// <summary>Checks whether the containers' packets fit the MTU of the machine's default route. Pure.</summary>
 internal static class MtuCheck
 {
-    public static DoctorCheck Of(MtuProbeResult? links) => links switch
+    public static DoctorCheck Evaluate(MtuProbeResult? links) => links switch
     {
         null => DoctorCheck.Warn("mtu", "This machine has no default route: registries and other machines may be unreachable.", "To add a default route: ip route add default via ADDRESS"),
         { Bridge: { } bridge } when links.BridgeMtu > links.LinkMtu => DoctorCheck.Warn(

@@ -21,19 +21,19 @@ internal static partial class MtuProbe
     /// <returns>Null if there is no default route.</returns>
     public static MtuProbeResult? Read(string? bridge)
     {
-        if (DefaultLink() is not { } link || MtuOf(link) is not { } mtu)
+        if (FindDefaultLink() is not { } link || ReadMtu(link) is not { } mtu)
             return null;
-        return bridge is not null && MtuOf(bridge) is { } inside ? new MtuProbeResult(link, mtu, bridge, inside) : new MtuProbeResult(link, mtu, null, 0);
+        return bridge is not null && ReadMtu(bridge) is { } inside ? new MtuProbeResult(link, mtu, bridge, inside) : new MtuProbeResult(link, mtu, null, 0);
     }
 
-    private static string? DefaultLink() => File.ReadLines("/proc/net/route").Skip(1)
+    private static string? FindDefaultLink() => File.ReadLines("/proc/net/route").Skip(1)
         .Select(l => l.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
         .Where(w => w is [_, "00000000", _, _, _, _, _, "00000000", ..])
         .OrderBy(w => int.Parse(w[6], CultureInfo.InvariantCulture))
         .Select(w => w[0])
         .FirstOrDefault();
 
-    private static unsafe int? MtuOf(string link)
+    private static unsafe int? ReadMtu(string link)
     {
         Span<byte> request = stackalloc byte[RequestRoom];
         request.Clear();
@@ -43,7 +43,7 @@ internal static partial class MtuProbe
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         fixed (byte* asked = request)
         {
-            if (Ask((int)socket.Handle, GetMtu, asked) != 0)
+            if (Ioctl((int)socket.Handle, GetMtu, asked) != 0)
                 return null;
         }
 
@@ -51,5 +51,5 @@ internal static partial class MtuProbe
     }
 
     [LibraryImport("libc", EntryPoint = "ioctl")]
-    private static unsafe partial int Ask(int descriptor, nuint request, byte* argument);
+    private static unsafe partial int Ioctl(int descriptor, nuint request, byte* argument);
 }

@@ -6,14 +6,14 @@ namespace Gantry.Doctor;
 /// <summary>Checks whether a port is free or used by Gantry. Pure.</summary>
 internal static class PortCheck
 {
-    public static DoctorCheck Of(PortProbeResult port)
+    public static DoctorCheck Evaluate(PortProbeResult port)
     {
         var name = $"port {port.Port}";
         if (port.Holder is not { } holder)
             return DoctorCheck.Pass(name, $"free, needed for {port.What}");
         if (holder.IsGantry)
             return DoctorCheck.Pass(name, $"{port.What}: {holder.Text}");
-        var found = $"{Capital(holder.Text)} uses the port needed for {port.What}";
+        var found = $"{Capitalize(holder.Text)} uses the port needed for {port.What}";
         var fix = holder.Process is null
             ? $"Run sudo gantry doctor to see which process uses the port. Stop that process, or {port.OtherChoice}."
             : $"Stop that process, or {port.OtherChoice}.";
@@ -26,5 +26,5 @@ internal static class PortCheck
         };
     }
 
-    private static string Capital(string text) => char.ToUpperInvariant(text[0]) + text[1..];
+    private static string Capitalize(string text) => char.ToUpperInvariant(text[0]) + text[1..];
 }

@@ -21,26 +21,26 @@ internal static partial class PortProbe
         if (folder.HasServer || !folder.HasNode)
         {
             var need = folder.HasServer ? PortRequirementLevel.Now : PortRequirementLevel.AsServer;
-            ports.Add(new($"{api.Port}", "the control API and workers", need, Tcp(api), "set another port with --api-listen ADDR:PORT"));
-            ports.Add(new($"{telemetry.Port}", "health and metrics", need, Tcp(telemetry), "set another port with --telemetry-listen ADDR:PORT"));
+            ports.Add(new($"{api.Port}", "the control API and workers", need, FindTcpHolder(api), "set another port with --api-listen ADDR:PORT"));
+            ports.Add(new($"{telemetry.Port}", "health and metrics", need, FindTcpHolder(telemetry), "set another port with --telemetry-listen ADDR:PORT"));
         }
 
         ports.Add(new(
             $"{DnsPort}", "DNS for containers, on the addresses of this machine in the container networks", PortRequirementLevel.Now,
-            gateways.Prepend(Nowhere).Select(a => Tcp(new IPEndPoint(a, DnsPort)) ?? Udp(new IPEndPoint(a, DnsPort))).FirstOrDefault(h => h is not null),
+            gateways.Prepend(Nowhere).Select(a => FindTcpHolder(new IPEndPoint(a, DnsPort)) ?? FindUdpHolder(new IPEndPoint(a, DnsPort))).FirstOrDefault(h => h is not null),
             "configure it to listen only on its own addresses (dnsmasq: bind-dynamic and listen-address=127.0.0.1; BIND: listen-on)"));
         if (target.DnsListen is { } names)
-            ports.Add(new($"{names.Port}", "DNS for processes on this machine", PortRequirementLevel.Perhaps, Udp(names) ?? Tcp(names), "set another port with --dns-listen ADDR:PORT, or turn it off with --dns-listen off"));
+            ports.Add(new($"{names.Port}", "DNS for processes on this machine", PortRequirementLevel.Perhaps, FindUdpHolder(names) ?? FindTcpHolder(names), "set another port with --dns-listen ADDR:PORT, or turn it off with --dns-listen off"));
         return ports;
 
-        PortHolder? Tcp(IPEndPoint at) => HolderOf(listening.HolderOf(at.Address, at.Port, PortProtocol.Tcp, []));
+        PortHolder? FindTcpHolder(IPEndPoint at) => ParseHolder(listening.FindHolder(at.Address, at.Port, PortProtocol.Tcp, []));
 
-        PortHolder? Udp(IPEndPoint at) => HolderOf(listening.HolderOf(at.Address, at.Port, PortProtocol.Udp, []));
+        PortHolder? FindUdpHolder(IPEndPoint at) => ParseHolder(listening.FindHolder(at.Address, at.Port, PortProtocol.Udp, []));
     }
 
-    private static PortHolder? HolderOf(string? text) =>
-        text is null ? null : new PortHolder(NamedProcess().Match(text) is { Success: true } match ? match.Groups[1].Value : null, text);
+    private static PortHolder? ParseHolder(string? text) =>
+        text is null ? null : new PortHolder(NamedProcessRegex().Match(text) is { Success: true } match ? match.Groups[1].Value : null, text);
 
     [GeneratedRegex(@"^process (.+) \(pid \d+\) on ")]
-    private static partial Regex NamedProcess();
+    private static partial Regex NamedProcessRegex();
 }

@@ -31,7 +31,7 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
 
     public async Task<IReadOnlyList<DoctorCheck>> RunAsync(CancellationToken ct)
     {
-        if (!CheckContexts() || TargetOf() is not { } target)
+        if (!CheckContexts() || ResolveTarget() is not { } target)
             return _checks;
         if (IsNobody(target))
         {
@@ -51,7 +51,7 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
     private bool IsNobody(ApiClientConfiguration target) => machine is { HasServer: false } &&
         target.Addresses is [ApiAddress.UnixSocketAddress { Path: ApiAddress.DefaultSocketPath }] && !File.Exists(ApiAddress.DefaultSocketPath);
 
-    private void Pass(string name, string detail) => Add(name, DoctorCheckResult.Pass, detail, fix: null);
+    private void AddPassed(string name, string detail) => Add(name, DoctorCheckResult.Pass, detail, fix: null);
 
     private void Fail(string name, string detail, string? fix) => Add(name, DoctorCheckResult.Fail, detail, fix);
 
@@ -59,7 +59,7 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
 
     private bool CheckContexts()
     {
-        var file = CliContextFile.Of(session.Environment.Variable);
+        var file = CliContextFile.FromEnvironment(session.Environment.Variable);
         try
         {
             var contexts = file.Load();
@@ -68,7 +68,7 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
             if (open)
                 Fail("context file", $"{file.Path} is readable by other users and contains tokens.", $"chmod 600 {file.Path}");
             else
-                Pass("context file", contexts.Contexts.Count == 0 ? "not needed for the local socket" : file.Path);
+                AddPassed("context file", contexts.Contexts.Count == 0 ? "not needed for the local socket" : file.Path);
             return true;
         }
         catch (CliException e)
@@ -78,12 +78,12 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
         }
     }
 
-    private ApiClientConfiguration? TargetOf()
+    private ApiClientConfiguration? ResolveTarget()
     {
         try
         {
             var target = session.Target;
-            Pass("server address", target.ToString());
+            AddPassed("server address", target.ToString());
             return target;
         }
         catch (CliException e)
@@ -98,7 +98,7 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
         if (!File.Exists(path))
             Fail("socket", $"{path} does not exist.", "Start the server with gantry server, or select another with --host.");
         else if ((File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) == 0)
-            Pass("socket", path);
+            AddPassed("socket", path);
         else
             Fail("socket", $"{path} is accessible to every user of this machine.", $"chmod o-rw {path}");
     }
@@ -107,10 +107,10 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
     {
         try
         {
-            await using (var answer = await session.Api.OpenAsync(ApiRequest.Get(ApiPathBuilder.Of("system")), ct))
+            await using (var answer = await session.Api.OpenAsync(ApiRequest.Get(ApiPathBuilder.Build("system")), ct))
                 CheckClock(answer);
-            var system = await session.Api.GetAsync(ApiPathBuilder.Of("system"), ApiJsonContext.Default.ServerStatus, ct);
-            Pass("server", system.Version == ProductVersion.Text
+            var system = await session.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, ct);
+            AddPassed("server", system.Version == ProductVersion.Text
                 ? $"{system.Version} on {system.NodeName}"
                 : $"{system.Version} on {system.NodeName}; this client is {ProductVersion.Text}");
             foreach (var check in system.Checks)
@@ -127,16 +127,16 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
     {
         // For a server on this machine, both clocks are the same.
         if (IsElsewhere && answer.Response.Headers.Date is { } there)
-            _checks.Add(ClockCheck.Of(there - session.Time.GetUtcNow(), "server") with { Name = "server clock", Part = DoctorCheckComponent.Server });
+            _checks.Add(ClockCheck.Evaluate(there - session.Time.GetUtcNow(), "server") with { Name = "server clock", Part = DoctorCheckComponent.Server });
     }
 
     private async Task CheckNodesAsync(CancellationToken ct)
     {
-        var nodes = await session.Api.GetAsync(ApiPathBuilder.Of("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct);
+        var nodes = await session.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct);
         foreach (var node in nodes.Items)
         {
             if (node is { State: NodeState.Ready, Problem: null })
-                Pass($"node {node.Name}", $"engine {node.Facts.EngineVersion}, {node.Tasks} tasks");
+                AddPassed($"node {node.Name}", $"engine {node.Facts.EngineVersion}, {node.Tasks} tasks");
             else
                 Fail($"node {node.Name}", node.Problem ?? $"The state of the node is {node.State}.", $"Run gantry node inspect {node.Name} for details, and gantry doctor on that machine.");
         }

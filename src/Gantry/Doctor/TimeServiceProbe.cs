@@ -16,11 +16,11 @@ internal static class TimeServiceProbe
     /// <returns>Null if no known service runs.</returns>
     public static string? Find() => Directory.EnumerateDirectories("/proc")
         .Where(d => char.IsAsciiDigit(Path.GetFileName(d)[0]))
-        .Select(NameOf)
+        .Select(ReadProcessName)
         .Select(n => Services.GetValueOrDefault(n))
         .FirstOrDefault(s => s is not null);
 
-    private static string NameOf(string process)
+    private static string ReadProcessName(string process)
     {
         try
         {

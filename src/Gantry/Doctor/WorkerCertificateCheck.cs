@@ -8,27 +8,27 @@ internal static class WorkerCertificateCheck
     // A manager that was down for a day is no reason for a warning.
     private static readonly TimeSpan LateRenewal = TimeSpan.FromDays(1);
 
-    public static IEnumerable<DoctorCheck> Of(DataFolderProbeResult folder, DateTimeOffset now)
+    public static IEnumerable<DoctorCheck> Evaluate(DataFolderProbeResult folder, DateTimeOffset now)
     {
         if (folder.CertificateEnd is not { } end)
             yield break;
         if (end <= now)
         {
             yield return DoctorCheck.Fail(
-                "certificate", $"The node's certificate expired on {Day(end)}: managers reject it.",
+                "certificate", $"The node's certificate expired on {FormatDate(end)}: managers reject it.",
                 "Run gantry node token create on a manager, then start gantry worker on this machine with the printed --join and --token.");
         }
         else if (folder.RenewAt is { } renew && renew + LateRenewal < now)
         {
             yield return DoctorCheck.Warn(
-                "certificate", $"The node's certificate expires on {Day(end)} and should have been renewed on {Day(renew)}.",
+                "certificate", $"The node's certificate expires on {FormatDate(end)} and should have been renewed on {FormatDate(renew)}.",
                 "Check that gantry worker is running, and see its log for the reason why the certificate was not renewed.");
         }
         else
         {
-            yield return DoctorCheck.Pass("certificate", $"valid until {Day(end)}, renewed automatically");
+            yield return DoctorCheck.Pass("certificate", $"valid until {FormatDate(end)}, renewed automatically");
         }
     }
 
-    private static string Day(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd}";
+    private static string FormatDate(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd}";
 }

@@ -10,7 +10,7 @@ internal static class AdvertiseAddressDetector
     private const string OnlyOneself = "127.0.0.1";
 
     /// <returns>The first IPv4 address of an interface that is up and not loopback; loopback if there is none.</returns>
-    public static string First() =>
+    public static string Detect() =>
         HostInterfaces.Select(i => i)
             .Where(i => i.OperationalStatus == OperationalStatus.Up && i.NetworkInterfaceType != NetworkInterfaceType.Loopback)
             .OrderByDescending(i => i.GetIPProperties().GatewayAddresses.Count)

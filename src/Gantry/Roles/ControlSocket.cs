@@ -41,10 +41,10 @@ internal static partial class ControlSocket
     /// Restricts the mode of files created until disposal, so that others can never open the socket, not even right
     /// after its creation.
     /// </summary>
-    public static IDisposable OwnerAndGroupOnly() => new UmaskScope(SetMask(0b001_001_111));
+    public static IDisposable RestrictToOwnerAndGroup() => new UmaskScope(SetMask(0b001_001_111));
 
     /// <summary>Gives the group gantry access, if it exists.</summary>
-    public static void GiveToGroup(string path)
+    public static void GrantGroupAccess(string path)
     {
         var line = File.Exists("/etc/group") ? File.ReadLines("/etc/group").FirstOrDefault(l => l.StartsWith(Group + ":", StringComparison.Ordinal)) : null;
         if (line?.Split(':') is [_, _, var number, ..] && int.TryParse(number, out var group))

@@ -19,7 +19,7 @@ internal sealed class HostHeaderCheck(IReadOnlyList<string> names)
         // Health checks of load balancers may name no host; browsers always do.
         return host.Length == 0 || IPAddress.TryParse(host, out _) || names.Contains(host, StringComparer.OrdinalIgnoreCase) || http.Request.Path.StartsWithSegments("/v1/link")
             ? next(http)
-            : ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.Misdirected(
+            : ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.CreateMisdirected(
                 $"This server is not known by the name '{host}'. Use its IP address, or start it with --tls-san {host}.").Problem);
     }
 }

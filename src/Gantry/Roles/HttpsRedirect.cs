@@ -43,7 +43,7 @@ internal static partial class HttpsRedirect
 
             var head = Encoding.ASCII.GetString(read.Buffer);
             input.AdvanceTo(read.Buffer.End);
-            await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(ResponseTo(head)), late.Token);
+            await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(BuildResponse(head)), late.Token);
         }
         catch (OperationCanceledException) when (late.IsCancellationRequested)
         {
@@ -57,14 +57,14 @@ internal static partial class HttpsRedirect
         return false;
     }
 
-    private static string ResponseTo(string head) =>
-        Request().Match(head) is { Success: true } request && Host().Match(head) is { Success: true } host
+    private static string BuildResponse(string head) =>
+        RequestRegex().Match(head) is { Success: true } request && HostRegex().Match(head) is { Success: true } host
             ? $"HTTP/1.1 307 Temporary Redirect\r\nLocation: https://{host.Groups[1].Value}{request.Groups[1].Value}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
             : "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
 
     [GeneratedRegex(@"\A[A-Z]+ (/[!-~]*) HTTP/1\.[01]\r\n", RegexOptions.CultureInvariant)]
-    private static partial Regex Request();
+    private static partial Regex RequestRegex();
 
     [GeneratedRegex(@"\r\nHost: *([A-Za-z0-9.:\[\]-]+) *\r\n", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
-    private static partial Regex Host();
+    private static partial Regex HostRegex();
 }

@@ -9,27 +9,27 @@ namespace Gantry.Roles;
 /// <summary>Connects a server to the worker in the same process. Sends the same bytes as over HTTPS, but without the network.</summary>
 internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerClient
 {
-    public async Task<WorkerHelloResponse> HelloAsync(WorkerHello hello, CancellationToken ct) =>
-        Carried(await StoredAsync(manager.HelloAsync(Carried(hello), ct)));
+    public async Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct) =>
+        CloneViaJson(await TranslateStoreErrorsAsync(manager.RegisterAsync(CloneViaJson(hello), ct)));
 
     public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, [EnumeratorCancellation] CancellationToken ct)
     {
         await foreach (var message in manager.ReceiveAsync(node, ct))
-            yield return Carried(message);
+            yield return CloneViaJson(message);
     }
 
-    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => manager.ReportAsync(Carried(report), ct);
+    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => manager.ReportAsync(CloneViaJson(report), ct);
 
-    public async Task<HeartbeatResponse> HeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct) =>
-        Carried(await manager.HeartbeatAsync(node, Carried(heartbeat), ct));
+    public async Task<HeartbeatResponse> SendHeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct) =>
+        CloneViaJson(await manager.SendHeartbeatAsync(node, CloneViaJson(heartbeat), ct));
 
-    public Task ReportAsync(NodeReport report, CancellationToken ct) => StoredAsync(ApplyReportAsync(report, ct));
+    public Task ReportAsync(NodeReport report, CancellationToken ct) => TranslateStoreErrorsAsync(ApplyReportAsync(report, ct));
 
-    public async Task<RegistryLogin?> LoginForAsync(NodeId node, string registryHost, CancellationToken ct) =>
-        await manager.LoginForAsync(node, registryHost, ct) is { } login ? Carried(login) : null;
+    public async Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
+        await manager.GetRegistryLoginAsync(node, registryHost, ct) is { } login ? CloneViaJson(login) : null;
 
-    public async Task<SecretValue?> SecretForAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct) =>
-        await manager.SecretForAsync(node, kind, name, version, ct) is { } value ? Carried(value) : null;
+    public async Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct) =>
+        await manager.GetSecretAsync(node, kind, name, version, ct) is { } value ? CloneViaJson(value) : null;
 
     public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) => manager.OpenStreamAsync(node, streamId, ct);
 
@@ -37,11 +37,11 @@ internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerC
 
     private async Task<bool> ApplyReportAsync(NodeReport report, CancellationToken ct)
     {
-        await manager.ReportAsync(Carried(report), ct);
+        await manager.ReportAsync(CloneViaJson(report), ct);
         return true;
     }
 
-    private static async Task<T> StoredAsync<T>(Task<T> call)
+    private static async Task<T> TranslateStoreErrorsAsync<T>(Task<T> call)
     {
         try
         {
@@ -53,5 +53,5 @@ internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerC
         }
     }
 
-    private static T Carried<T>(T message) => JsonWithoutDefaults.Read<T>(JsonWithoutDefaults.WriteBytes(message));
+    private static T CloneViaJson<T>(T message) => JsonWithoutDefaults.Read<T>(JsonWithoutDefaults.WriteBytes(message));
 }

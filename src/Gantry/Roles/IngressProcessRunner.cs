@@ -11,7 +11,7 @@ namespace Gantry.Roles;
 internal static class IngressProcessRunner
 {
     /// <param name="owner">The node's data folder.</param>
-    public static async Task<int> KeepAsync(string folder, string owner, IPEndPoint? http, IPEndPoint? https, CancellationToken ct)
+    public static async Task<int> SuperviseAsync(string folder, string owner, IPEndPoint? http, IPEndPoint? https, CancellationToken ct)
     {
         NativeMethods.BeginSession();
         _ = NativeMethods.RaiseOpenFiles();
@@ -30,7 +30,7 @@ internal static class IngressProcessRunner
         using var logs = ServerLoggerFactory.CreateOnErrorStream();
         NodeProcess.Prepare(logs);
         using var finished = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        using var server = new IngressServer(new IngressRuntimeFolder(folder), owner, new IngressSocketDescriptors(DescriptorOf(http), DescriptorOf(https)), TimeProvider.System, logs);
+        using var server = new IngressServer(new IngressRuntimeFolder(folder), owner, new IngressSocketDescriptors(ParseDescriptor(http), ParseDescriptor(https)), TimeProvider.System, logs);
         var running = server.RunAsync(() => Console.Out.WriteLine(IngressServerProcess.Ready), finished.Token);
 
         // The supervisor closes standard input to stop this process; the kernel closes it if the supervisor dies.
@@ -40,5 +40,5 @@ internal static class IngressProcessRunner
         return ExitCode.Ok;
     }
 
-    private static ulong? DescriptorOf(string? text) => text is null ? null : ulong.Parse(text, CultureInfo.InvariantCulture);
+    private static ulong? ParseDescriptor(string? text) => text is null ? null : ulong.Parse(text, CultureInfo.InvariantCulture);
 }

@@ -13,7 +13,7 @@ namespace Gantry.Roles;
 internal static class LocalNodeIdResolver
 {
     /// <exception cref="CliException">The file is damaged.</exception>
-    public static NodeId In(string dataDirectory, Snapshot state)
+    public static NodeId Resolve(string dataDirectory, Snapshot state)
     {
         var path = Path.Combine(dataDirectory, "node.id");
         var text = File.Exists(path) ? File.ReadAllText(path).Trim('\0', '\n', ' ') : null;
@@ -23,7 +23,7 @@ internal static class LocalNodeIdResolver
         // A power loss could leave the file of earlier versions empty. The machine is still the same node: with another
         // id, its volumes would seem to be on a node that is gone.
         var registered = text is null ? null : state.Nodes.Where(n => n is { IsManager: true, KeyHash: null }).MinBy(n => n.CreatedAt);
-        var id = registered?.Id ?? IdGenerator.Secure().NextNode();
+        var id = registered?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
         DurableFile.Write(path, Encoding.ASCII.GetBytes(id.ToString()));
         return id;
     }

@@ -13,9 +13,9 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
 
     /// <returns>Null if it was stopped before it got any.</returns>
-    public async Task<NodeCredentials?> CredentialsAsync(NodeCredentialsStore folder, CancellationToken ct)
+    public async Task<NodeCredentials?> GetCredentialsAsync(NodeCredentialsStore folder, CancellationToken ct)
     {
-        var known = Known(folder);
+        var known = ReadStored(folder);
         if (known is not null && (token is null || (!await IsNewCaAsync(folder, known, ct) && !await IsShutOutAsync(folder, known, ct))))
             return known;
         if (token is null || manager is null)
@@ -42,7 +42,7 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
         return null;
     }
 
-    private static NodeCredentials? Known(NodeCredentialsStore folder)
+    private static NodeCredentials? ReadStored(NodeCredentialsStore folder)
     {
         try
         {
@@ -62,7 +62,7 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
             return false;
         try
         {
-            if (await new ClusterJoinClient(folder, time).ClusterAsync(manager, token, ct) == known.ClusterId)
+            if (await new ClusterJoinClient(folder, time).FetchClusterIdAsync(manager, token, ct) == known.ClusterId)
                 return true;
         }
         catch (WorkerConnectionException failure) when (!failure.IsRefused)

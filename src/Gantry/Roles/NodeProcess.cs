@@ -11,7 +11,7 @@ internal static partial class NodeProcess
     public static void Prepare(ILoggerFactory logs)
     {
         _ = NativeMethods.RaiseOpenFiles();
-        if (!NativeMethods.AvoidSwap())
+        if (!NativeMethods.TryLockMemory())
             LogMaySwap(logs.CreateLogger(typeof(NodeProcess).FullName ?? ""));
     }
 

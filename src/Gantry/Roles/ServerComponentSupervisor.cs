@@ -13,7 +13,7 @@ internal sealed partial class ServerComponentSupervisor(TimeProvider time, ILogg
     public static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs a part, with restarts, until it ends normally or is stopped.</summary>
-    public async Task KeepAsync(BackgroundService part, CancellationToken stopping)
+    public async Task SuperviseAsync(BackgroundService part, CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested)
         {

@@ -37,19 +37,19 @@ internal sealed class ServerListeners : IAsyncDisposable
         var streams = new WorkerStreamOpener(manager.Sessions.OpenAsync, manager.Ids);
         IReadOnlyList<string> managers = [settings.ManagerAddress];
         var facts = new ServerRuntimeStatus(
-            ProductVersion.Text, "sqlite", now, () => worker.Identity.Id, _ => Task.FromResult(ServerSelfChecks.Of(manager.Store.Current, worker, box, settings.DataDirectory)))
+            ProductVersion.Text, "sqlite", now, () => worker.Identity.Id, _ => Task.FromResult(ServerSelfChecks.Run(manager.Store.Current, worker, box, settings.DataDirectory)))
         {
             PageAddress = () => _hasOwnPort ? new UriBuilder(settings.ManagerAddress) { Port = settings.UiListen?.Port ?? 0 }.Uri.ToString() : $"{settings.ManagerAddress}/",
         };
         var api = new ControlApiDependencies(manager.Store, streams, facts, authority, manager.Sessions, manager.Usages, () => managers, time);
-        _control = Application(logs, kestrel => ListenControl(kestrel, authority, time), services => services.AddControlApi(api, manager.Ids, keys, box, ReservedPorts()).AddSingleton(manager.Events));
+        _control = BuildApplication(logs, kestrel => ListenControl(kestrel, authority, time), services => services.AddControlApi(api, manager.Ids, keys, box, GetReservedPorts()).AddSingleton(manager.Events));
         var callers = new RequestAuthenticator(token, _control.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, manager.Store, time));
-        var hosts = new HostHeaderCheck([.. OwnNames()]);
+        var hosts = new HostHeaderCheck([.. GetOwnNames()]);
         _control.Use(next => http => http.Request.IsHttps ? hosts.InvokeAsync(http, next) : next(http));
         _control.Use(next => http => WebUiFileServer.InvokeAsync(http, next));
-        _control.MapControlApi(callers.Of);
+        _control.MapControlApi(callers.Authenticate);
 
-        _telemetry = Application(logs, kestrel => kestrel.Listen(settings.TelemetryListen), _ => { });
+        _telemetry = BuildApplication(logs, kestrel => kestrel.Listen(settings.TelemetryListen), _ => { });
 
         // On another address it is open to all who reach it, and Prometheus may know the machine by any name.
         if (IPAddress.IsLoopback(settings.TelemetryListen.Address))
@@ -62,9 +62,9 @@ internal sealed class ServerListeners : IAsyncDisposable
     /// <exception cref="CliException">An address is already in use.</exception>
     public async Task StartAsync(CancellationToken ct)
     {
-        using (ControlSocket.OwnerAndGroupOnly())
+        using (ControlSocket.RestrictToOwnerAndGroup())
             await StartAsync(_control, $"{_settings.ApiListen}", "--api-listen", ct);
-        ControlSocket.GiveToGroup(_settings.SocketPath);
+        ControlSocket.GrantGroupAccess(_settings.SocketPath);
         await StartAsync(_telemetry, $"{_settings.TelemetryListen}", "--telemetry-listen", ct);
     }
 
@@ -80,7 +80,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         await _telemetry.DisposeAsync();
     }
 
-    private static WebApplication Application(ILoggerFactory logs, Action<KestrelServerOptions> listen, Action<IServiceCollection> services)
+    private static WebApplication BuildApplication(ILoggerFactory logs, Action<KestrelServerOptions> listen, Action<IServiceCollection> services)
     {
         // An empty builder: the others read appsettings.json from the working directory, watch that folder, and listen
         // on addresses from environment variables that may belong to another program.
@@ -109,7 +109,7 @@ internal sealed class ServerListeners : IAsyncDisposable
 
     private void ListenControl(KestrelServerOptions kestrel, ClusterCertificateAuthority authority, TimeProvider time)
     {
-        var certificate = new ServerCertificateProvider(authority, [.. OwnNames()], [.. OwnAddresses()], time);
+        var certificate = new ServerCertificateProvider(authority, [.. GetOwnNames()], [.. GetOwnAddresses()], time);
         kestrel.ListenUnixSocket(_settings.SocketPath, listen => listen.Protocols = HttpProtocols.Http1);
         kestrel.Listen(_settings.ApiListen, ListenWithTls);
         if (_settings.UiListen is { } page && (_hasOwnPort = IsFree(page)))
@@ -137,10 +137,10 @@ internal sealed class ServerListeners : IAsyncDisposable
         }
     }
 
-    private IEnumerable<string> OwnNames() =>
+    private IEnumerable<string> GetOwnNames() =>
         ["localhost", _settings.Name, Dns.GetHostName(), .. _settings.TlsSans.Prepend(_settings.Advertise).Where(name => !IPAddress.TryParse(name, out _)).Select(name => name.TrimEnd('.'))];
 
-    private IEnumerable<IPAddress> OwnAddresses()
+    private IEnumerable<IPAddress> GetOwnAddresses()
     {
         yield return IPAddress.Loopback;
         yield return IPAddress.IPv6Loopback;
@@ -150,17 +150,17 @@ internal sealed class ServerListeners : IAsyncDisposable
                 yield return address;
         }
 
-        if (HostIpOf(_settings.ApiListen) is not null)
+        if (GetHostIp(_settings.ApiListen) is not null)
             yield return _settings.ApiListen.Address;
     }
 
-    private List<ServerListeningPort> ReservedPorts() =>
+    private List<ServerListeningPort> GetReservedPorts() =>
     [
-        new(_settings.ApiListen.Port, "tcp", HostIpOf(_settings.ApiListen), "the control API"),
-        .. _settings.UiListen is { } page ? [new ServerListeningPort(page.Port, "tcp", HostIpOf(page), "the web UI")] : Array.Empty<ServerListeningPort>(),
-        new(_settings.TelemetryListen.Port, "tcp", HostIpOf(_settings.TelemetryListen), "telemetry"),
+        new(_settings.ApiListen.Port, "tcp", GetHostIp(_settings.ApiListen), "the control API"),
+        .. _settings.UiListen is { } page ? [new ServerListeningPort(page.Port, "tcp", GetHostIp(page), "the web UI")] : Array.Empty<ServerListeningPort>(),
+        new(_settings.TelemetryListen.Port, "tcp", GetHostIp(_settings.TelemetryListen), "telemetry"),
     ];
 
-    private static string? HostIpOf(IPEndPoint endpoint) =>
+    private static string? GetHostIp(IPEndPoint endpoint) =>
         endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any) ? null : endpoint.Address.ToString();
 }

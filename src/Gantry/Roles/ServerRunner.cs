@@ -31,21 +31,21 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         using var logs = ServerLoggerFactory.Create();
         NodeProcess.Prepare(logs);
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
-        var keys = EncryptionKeyStore.In(settings.DataDirectory);
+        var keys = EncryptionKeyStore.FromDataDirectory(settings.DataDirectory);
         await using var store = await OpenStoreAsync(time, logs, ct);
-        var box = OpenBox(keys, store.Current);
+        var box = OpenCipher(keys, store.Current);
         if (!box.IsLocked)
             await new RotateDataKeyOperation(store, box, time).FinishAsync(ct);
         if (new DecryptionCheck(box).FindProblem(store.Current) is { } problem)
             LogUndecryptable(logs.CreateLogger<ServerRunner>(), problem);
         var authority = ClusterCertificateAuthority.Open(keys, time.GetUtcNow());
         var token = AdminToken.Open(keys);
-        RememberToken(token, authority);
+        SaveToken(token, authority);
 
-        var steady = MonotonicClock.After(store.Current, time);
-        var manager = new ManagerComponents(store, box, EventSealSigner.Open(keys), authority, () => [settings.ManagerAddress], IdGenerator.Secure(), settings.Acme, steady, logs);
+        var steady = MonotonicClock.FromSnapshot(store.Current, time);
+        var manager = new ManagerComponents(store, box, EventSealSigner.Open(keys), authority, () => [settings.ManagerAddress], IdGenerator.CreateSecure(), settings.Acme, steady, logs);
         var clusterId = store.Current.Settings.ClusterId.ToString();
-        var identity = new WorkerIdentity(LocalNodeIdResolver.In(settings.DataDirectory, store.Current), settings.Name, settings.Advertise);
+        var identity = new WorkerIdentity(LocalNodeIdResolver.Resolve(settings.DataDirectory, store.Current), settings.Name, settings.Advertise);
         using var worker = new WorkerComponents(settings.Worker, identity, clusterId, new InProcessManagerClient(manager.Sessions), await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct), time, logs);
         await manager.Registration.AdmitOwnAsync(identity.Id, identity.Name, identity.Address, ct);
         await using var api = new ServerListeners(settings, manager, worker, box, keys, authority, token, steady, logs);
@@ -66,15 +66,15 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
     }
 
     // The store has not been written to yet: with the wrong keys it stays as it is.
-    private DataKeyCipher OpenBox(EncryptionKeyStore keys, Snapshot state)
+    private DataKeyCipher OpenCipher(EncryptionKeyStore keys, Snapshot state)
     {
         try
         {
             if (keys.HasPassphrase && settings.SecretsPassphrase is null)
-                return DataKeyCipher.Locked();
-            var box = keys.HasPassphrase ? keys.FindBox(settings.SecretsPassphrase!) ?? throw new CryptographicException("The passphrase in --secrets-passphrase-file is wrong.") : keys.FindBox();
+                return DataKeyCipher.CreateLocked();
+            var box = keys.HasPassphrase ? keys.FindCipher(settings.SecretsPassphrase!) ?? throw new CryptographicException("The passphrase in --secrets-passphrase-file is wrong.") : keys.FindCipher();
             DecryptionCheck.ThrowIfWrongKeys(state, box, keys);
-            box ??= keys.MakeBox();
+            box ??= keys.CreateKeys();
             if (settings.SecretsPassphrase is { } passphrase && !keys.HasPassphrase)
                 keys.SetPassphrase(box, passphrase);
             return box;
@@ -91,7 +91,7 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         await api.StartAsync(ct);
         IReadOnlyList<BackgroundService> parts = [manager.Inbox, .. worker.Parts];
         var duties = manager.Duties.Select(d => d.RunAsync(leadership.Token)).ToList();
-        var kept = parts.Select(part => keeper.KeepAsync(part, leadership.Token)).ToList();
+        var kept = parts.Select(part => keeper.SuperviseAsync(part, leadership.Token)).ToList();
         LogReady(log, settings.Name, settings.SocketPath, settings.ApiListen);
         if (api.AreSecretsLocked)
             LogLocked(log);
@@ -108,13 +108,13 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         await Task.WhenAll(ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
-    private void RememberToken(AdminToken token, ClusterCertificateAuthority authority)
+    private void SaveToken(AdminToken token, ClusterCertificateAuthority authority)
     {
         if (token.JustMade is not { } made)
             return;
-        var file = CliContextFile.Of(environment.Variable);
+        var file = CliContextFile.FromEnvironment(environment.Variable);
         file.Save(file.Load().WithCluster(new CliContextFileEntry(settings.Name, [settings.ManagerAddress], made, authority.CertificatePem)));
-        token.Keep();
+        token.Save();
     }
 
     [LoggerMessage(LogLevel.Information, "Node {Node} started: control API on {Socket} and {Endpoint}; 'gantry ui' prints the address of the web UI, with the code for its first user")]

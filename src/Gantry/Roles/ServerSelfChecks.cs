@@ -11,20 +11,20 @@ internal static class ServerSelfChecks
     /// <summary>A change needs a few pages in the store's log; with less free space than this, the next one may fail.</summary>
     private const long LeastFreeBytes = 1 << 20;
 
-    public static IReadOnlyList<ServerSelfCheckResult> Of(Snapshot state, WorkerComponents worker, DataKeyCipher secrets, string dataDirectory) =>
+    public static IReadOnlyList<ServerSelfCheckResult> Run(Snapshot state, WorkerComponents worker, DataKeyCipher secrets, string dataDirectory) =>
     [
-        new("data directory", DiskProblem(dataDirectory)),
+        new("data directory", FindDiskProblem(dataDirectory)),
         new("worker", state.Find(worker.Identity.Id) is { State: not NodeState.Unknown } ? null : "The worker has not connected to the manager yet. Wait a moment."),
         new("engine", worker.Engine.Problem),
         new("published ports", worker.Routes.Problem),
         new("secrets", secrets.IsLocked ? new SecretsLockedException().Message : null),
     ];
 
-    private static string? DiskProblem(string dataDirectory)
+    private static string? FindDiskProblem(string dataDirectory)
     {
         var free = new DriveInfo(dataDirectory).AvailableFreeSpace;
         return free >= LeastFreeBytes
             ? null
-            : $"The disk with {dataDirectory} has only {ByteSizeFormatter.Text(free)} free, so changes are rejected. Free some disk space. A restart is not needed.";
+            : $"The disk with {dataDirectory} has only {ByteSizeFormatter.Format(free)} free, so changes are rejected. Free some disk space. A restart is not needed.";
     }
 }

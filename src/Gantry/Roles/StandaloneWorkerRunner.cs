@@ -30,13 +30,13 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
         NodeProcess.Prepare(logs);
         var log = logs.CreateLogger<StandaloneWorkerRunner>();
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
-        using var held = await WorkerSingleInstanceLock.TakeAsync(settings.DataDirectory, EndsWithin, time, ct);
+        using var held = await WorkerSingleInstanceLock.AcquireAsync(settings.DataDirectory, EndsWithin, time, ct);
         var folder = new NodeCredentialsStore(settings.DataDirectory);
-        if (await new NodeCredentialsProvider(settings, manager, token, time, logs.CreateLogger<NodeCredentialsProvider>()).CredentialsAsync(folder, ct) is not { } credentials)
+        if (await new NodeCredentialsProvider(settings, manager, token, time, logs.CreateLogger<NodeCredentialsProvider>()).GetCredentialsAsync(folder, ct) is not { } credentials)
             return ExitCode.Ok;
 
         using var link = new HttpsManagerClient(folder, credentials, time);
-        var identity = new WorkerIdentity(credentials.Id, credentials.Name, settings.Advertise) { DetectAddress = settings.IsAdvertiseDetected ? AdvertiseAddressDetector.First : null };
+        var identity = new WorkerIdentity(credentials.Id, credentials.Name, settings.Advertise) { DetectAddress = settings.IsAdvertiseDetected ? AdvertiseAddressDetector.Detect : null };
         using var worker = new WorkerComponents(settings, identity, credentials.ClusterId, link, await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct), time, logs);
         using var renewal = new NodeCertificateRenewalLoop(link, time, logs.CreateLogger<NodeCertificateRenewalLoop>());
         await RunPartsAsync([.. worker.Parts, renewal], new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()), credentials, log, ct);
@@ -60,7 +60,7 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
     private async Task RunPartsAsync(IReadOnlyList<BackgroundService> parts, ServerComponentSupervisor keeper, NodeCredentials credentials, ILogger log, CancellationToken ct)
     {
         using var running = new CancellationTokenSource();
-        var kept = parts.Select(part => keeper.KeepAsync(part, running.Token)).ToList();
+        var kept = parts.Select(part => keeper.SuperviseAsync(part, running.Token)).ToList();
         LogReady(log, credentials.Name, credentials.Id, string.Join(", ", credentials.Managers));
         await SystemdNotifier.NotifyAsync("READY=1", environment.Variable);
 

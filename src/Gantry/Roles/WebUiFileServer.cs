@@ -48,7 +48,7 @@ internal static class WebUiFileServer
 
     private static Stream? Open(string name) => typeof(WebUiFileServer).Assembly.GetManifestResourceStream($"{Prefix}{name}{Compressed}");
 
-    private static IHeaderDictionary Protected(HttpResponse response, string policy)
+    private static IHeaderDictionary AddSecurityHeaders(HttpResponse response, string policy)
     {
         response.Headers.ContentSecurityPolicy = policy;
         response.Headers.XContentTypeOptions = "nosniff";
@@ -60,7 +60,7 @@ internal static class WebUiFileServer
     {
         using var reader = new StreamReader(new BrotliStream(index, CompressionMode.Decompress));
         var nonce = RandomNumberGenerator.GetHexString(32);
-        Protected(http.Response, $"{Policy}; style-src 'self' 'nonce-{nonce}'").CacheControl = "no-cache";
+        AddSecurityHeaders(http.Response, $"{Policy}; style-src 'self' 'nonce-{nonce}'").CacheControl = "no-cache";
         http.Response.ContentType = "text/html; charset=utf-8";
         await http.Response.WriteAsync((await reader.ReadToEndAsync(http.RequestAborted)).Replace(NonceMark, nonce, StringComparison.Ordinal), http.RequestAborted);
     }
@@ -68,7 +68,7 @@ internal static class WebUiFileServer
     private static async Task SendAsync(HttpContext http, string path, Stream file)
     {
         await using var opened = file;
-        var headers = Protected(http.Response, Policy);
+        var headers = AddSecurityHeaders(http.Response, Policy);
         headers.ETag = Tag;
 
         // Names like dotnet.native.rw4kynp763.wasm change with the content.

@@ -9,7 +9,7 @@ internal static class WorkerSingleInstanceLock
 
     /// <param name="within">How long to wait for one that is just ending.</param>
     /// <exception cref="CliException">Another process holds it.</exception>
-    public static async Task<IDisposable> TakeAsync(string folder, TimeSpan within, TimeProvider time, CancellationToken ct)
+    public static async Task<IDisposable> AcquireAsync(string folder, TimeSpan within, TimeProvider time, CancellationToken ct)
     {
         var since = time.GetTimestamp();
         while (true)

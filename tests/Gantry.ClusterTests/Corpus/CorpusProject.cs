@@ -24,7 +24,7 @@ internal sealed class CorpusProject : IDisposable
     }
 
     /// <summary>A copy of the file's folder, with the variables that the file requires.</summary>
-    public static CorpusProject Of(string root, string path)
+    public static CorpusProject Create(string root, string path)
     {
         using var index = JsonDocument.Parse(System.IO.File.ReadAllText(Path.Combine(root, "index.json")));
         var entry = index.RootElement.EnumerateArray().Single(e => e.GetProperty("path").GetString() == $"files/{path}");

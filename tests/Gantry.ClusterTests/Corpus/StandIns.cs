@@ -48,8 +48,8 @@ internal static partial class StandIns
         await using (var reader = new TarReader(busybox))
         await using (var writer = new TarWriter(tar, leaveOpen: true))
         {
-            var stubs = stack.Services.SelectMany(Programs).Select(PathOf).ToHashSet();
-            var scripted = stack.Services.SelectMany(Scripted).Select(PathOf).ToHashSet();
+            var stubs = stack.Services.SelectMany(Programs).Select(GetPath).ToHashSet();
+            var scripted = stack.Services.SelectMany(GetScriptCommands).Select(GetPath).ToHashSet();
             while (await reader.GetNextEntryAsync(cancellationToken: ct) is { } entry)
             {
                 scripted.Remove(entry.Name);
@@ -67,7 +67,7 @@ internal static partial class StandIns
         return tar;
     }
 
-    private static string PathOf(string program) => program.StartsWith('/') ? program[1..] : $"bin/{program}";
+    private static string GetPath(string program) => program.StartsWith('/') ? program[1..] : $"bin/{program}";
 
     private static IEnumerable<string> Programs(ServiceSpec service)
     {
@@ -83,7 +83,7 @@ internal static partial class StandIns
     }
 
     // Words of the shell's own among them do no harm: it never looks for a file of their name.
-    private static IEnumerable<string> Scripted(ServiceSpec service) =>
+    private static IEnumerable<string> GetScriptCommands(ServiceSpec service) =>
         (service.Container.Entrypoint ?? []).Concat(service.Container.Command ?? []).ToList() is ["sh" or "/bin/sh", "-c", var script, ..] ? FirstWords(script) : [];
 
     private static IEnumerable<string> FirstWords(string script) => FirstWord().Matches(script).Select(m => m.Groups[1].Value);

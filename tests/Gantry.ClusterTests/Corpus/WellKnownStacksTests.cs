@@ -30,7 +30,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
     {
         var corpus = CorpusRoot.Find();
         Assert.SkipWhen(corpus is null, "The corpus is not here: set GANTRY_CORPUS.");
-        using var project = CorpusProject.Of(corpus, path);
+        using var project = CorpusProject.Create(corpus, path);
         var stack = await ReadAsync(project);
         await StandIns.MakeAsync(host.Engine, stack, Ct);
         var before = await TracesAsync();
@@ -42,7 +42,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         var during = await TracesAsync();
         Assert.All(["containers", "networks", "rules", "mounts", "lists", "records"], kind => Assert.NotEqual(before[kind], during[kind]));
         (await GantryAsync("stack", "rm", stack.Name, "--volumes", "--yes")).Expect(0);
-        await Eventually.HoldsAsync(async _ => Changed(before, await TracesAsync()).Length == 0, Eventually.Patience, async () => $"all is as before. {Changed(before, await TracesAsync())}", Ct);
+        await Eventually.HoldsAsync(async _ => DescribeChanges(before, await TracesAsync()).Length == 0, Eventually.Patience, async () => $"all is as before. {DescribeChanges(before, await TracesAsync())}", Ct);
     }
 
     private async Task<StackSpec> ReadAsync(CorpusProject project)
@@ -120,7 +120,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         };
     }
 
-    private static string Changed(Dictionary<string, string> before, Dictionary<string, string> now) =>
+    private static string DescribeChanges(Dictionary<string, string> before, Dictionary<string, string> now) =>
         string.Join('\n', before.Where(b => now[b.Key] != b.Value).Select(b => $"--- {b.Key} were\n{b.Value}\n--- and are\n{now[b.Key]}"));
 
     private async Task<string> ListsAsync()
@@ -128,7 +128,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         var lists = new List<string>();
         foreach (var list in new[] { "stacks", "services", "tasks", "networks", "volumes" })
         {
-            using var listed = JsonDocument.Parse(await host.Server.Api.TextAsync($"/v1/{list}", Ct));
+            using var listed = JsonDocument.Parse(await host.Server.Api.GetTextAsync($"/v1/{list}", Ct));
             lists.Add($"{listed.RootElement.GetProperty("items").GetArrayLength()} {list}");
         }
 
@@ -143,8 +143,8 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         var counts = new List<string>();
         while (rows.Step())
         {
-            if ((StoredObjectKind)rows.Number(0) is not (StoredObjectKind.Deployment or StoredObjectKind.EventSeal) and var kind)
-                counts.Add($"{rows.Number(1)} {kind}");
+            if ((StoredObjectKind)rows.GetInt64(0) is not (StoredObjectKind.Deployment or StoredObjectKind.EventSeal) and var kind)
+                counts.Add($"{rows.GetInt64(1)} {kind}");
         }
 
         return string.Join('\n', counts);

@@ -14,21 +14,21 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
 
     [Fact]
     public async Task The_token_in_the_context_file_opens_the_api() =>
-        Assert.Equal(HttpStatusCode.OK, await AskAsync("/v1/system", Bearer(Token)));
+        Assert.Equal(HttpStatusCode.OK, await GetStatusAsync("/v1/system", Bearer(Token)));
 
     [Fact]
-    public async Task No_token_is_refused() => Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync("/v1/system", null));
+    public async Task No_token_is_refused() => Assert.Equal(HttpStatusCode.Unauthorized, await GetStatusAsync("/v1/system", null));
 
     [Fact]
     public async Task A_wrong_token_is_refused() =>
-        Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync("/v1/system", Bearer(new string([.. Token.Reverse()]))));
+        Assert.Equal(HttpStatusCode.Unauthorized, await GetStatusAsync("/v1/system", Bearer(new string([.. Token.Reverse()]))));
 
     [Theory]
     [InlineData("token")]
     [InlineData("access_token")]
     public async Task A_token_in_the_url_is_refused_and_not_logged(string parameter)
     {
-        Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync($"/v1/system?{parameter}={Token}", null));
+        Assert.Equal(HttpStatusCode.Unauthorized, await GetStatusAsync($"/v1/system?{parameter}={Token}", null));
         Assert.DoesNotContain(Token, _server.Log, StringComparison.Ordinal);
     }
 
@@ -50,7 +50,7 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
         var admin = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };
         (await admin.RunAsync(ct, "user", "create", "ci", "--role", "viewer", "--no-password")).Expect(0);
         var token = (await admin.RunAsync(ct, "token", "create", "for-this-test", "--user", "ci")).Expect(0).Output.Trim();
-        Assert.Equal(HttpStatusCode.OK, await AskAsync("/v1/system", Bearer(token)));
+        Assert.Equal(HttpStatusCode.OK, await GetStatusAsync("/v1/system", Bearer(token)));
 
         Assert.Equal(0, (await HostTool.TryRunAsync(ct, "grep", "-rlaF", "for-this-test", _server.DataDirectory)).ExitCode);
         Assert.Equal(1, (await HostTool.TryRunAsync(ct, "grep", "-rlaF", token.Split('-')[^1], _server.DataDirectory)).ExitCode);
@@ -98,7 +98,7 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
 
     private static AuthenticationHeaderValue Bearer(string token) => new("Bearer", token);
 
-    private async Task<HttpStatusCode> AskAsync(string path, AuthenticationHeaderValue? authorization)
+    private async Task<HttpStatusCode> GetStatusAsync(string path, AuthenticationHeaderValue? authorization)
     {
         using var handler = new SocketsHttpHandler { UseProxy = false };
         using var authority = X509Certificate2.CreateFromPem(Context.CertificateAuthority);

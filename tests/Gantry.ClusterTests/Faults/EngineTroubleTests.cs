@@ -39,7 +39,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(answer.DeploymentId!.Value, ct)).State);
         _proxy.ComeUp();
 
-        var ended = await _server.EndOfAsync(answer.DeploymentId.Value, Eventually.Patience, ct);
+        var ended = await _server.WaitForDeploymentAsync(answer.DeploymentId.Value, Eventually.Patience, ct);
         Assert.Equal(DeploymentState.Succeeded, ended.State);
         Assert.Equal(before, await _server.Cluster.StartsAsync(beforeStack, ct));
     }
@@ -75,7 +75,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         _proxy.Resume();
 
         await UntilNodeIsAsync(NodeState.Ready, ct);
-        Assert.Equal(DeploymentState.Succeeded, (await _server.EndOfAsync(answer.DeploymentId!.Value, Eventually.Patience, ct)).State);
+        Assert.Equal(DeploymentState.Succeeded, (await _server.WaitForDeploymentAsync(answer.DeploymentId!.Value, Eventually.Patience, ct)).State);
         Assert.Equal(before, await _server.Cluster.StartsAsync(hungStack, ct));
     }
 

@@ -33,7 +33,7 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         await AssertReachesAsync(foreign, port, ct);
 
         foreign.Stop();
-        var ended = await _server.EndOfAsync(id, Eventually.Patience, ct);
+        var ended = await _server.WaitForDeploymentAsync(id, Eventually.Patience, ct);
         await using var caller = new PortCaller(port);
         await caller.UntilAnsweredAsync(3, ct);
 

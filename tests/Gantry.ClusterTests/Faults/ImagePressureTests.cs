@@ -26,7 +26,7 @@ public sealed class ImagePressureTests
             engine.Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login),
             new ImageTransferClient(engine.Engine, _ => throw new WorkerConnectionException("There is no manager."), Path.GetTempPath(), TimeProvider.System), pulled, TimeProvider.System, NullLogger<NodeImagePuller>.Instance);
         using var collection = new ImageGarbageCollector(
-            engine.Engine, pulled, HostDiskUsageReader.UsedShare, TimeProvider.System, NullLogger<ImageGarbageCollector>.Instance);
+            engine.Engine, pulled, HostDiskUsageReader.GetUsedShare, TimeProvider.System, NullLogger<ImageGarbageCollector>.Instance);
         foreach (var name in (string[])["running", "named", "unused"])
         {
             await registry.PushAsync($"team/{name}", "v1", ct, ballastBytes: 6 * Mebibyte);
@@ -34,7 +34,7 @@ public sealed class ImagePressureTests
         }
 
         await engine.Engine.Containers.CreateAsync("uses-it", new CreateContainerRequest { Image = Image(registry, "running"), HostConfig = new() { NetworkMode = "none" } }, platform: null, ct);
-        collection.Keep([Image(registry, "named")]);
+        collection.SetRetainedImages([Image(registry, "named")]);
 
         await collection.CollectAsync(ct);
         Assert.Equal(["named", "running", "unused"], await PresentAsync(engine, registry, ct));

@@ -32,7 +32,7 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
 
         await _server.Api.DeployAsync(stack, compose, ct);
         await _server.UntilAsync(
-            async token => (await _server.Api.TextAsync($"/v1/services/{stack}_count/runs", token)).Contains("\"succeeded\":3", StringComparison.Ordinal),
+            async token => (await _server.Api.GetTextAsync($"/v1/services/{stack}_count/runs", token)).Contains("\"succeeded\":3", StringComparison.Ordinal),
             TimeSpan.FromSeconds(30), "the job has completed", ct);
 
         Assert.Equal(["1", "2", "3"], (await File.ReadAllLinesAsync(Path.Combine(notes.FullName, "ran"), ct)).Order(StringComparer.Ordinal));

@@ -46,7 +46,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         var steady = await _server.Cluster.StartsAsync(Steady, ct);
         await using var foreign = await ForeignThings.MakeAsync(engine, ct);
         await using var sampler = new InvariantSampler(
-            _server.Cluster, async token => [.. await _server.Cluster.StartsAsync(Steady, token), .. await foreign.SeenAsync(token)]);
+            _server.Cluster, async token => [.. await _server.Cluster.StartsAsync(Steady, token), .. await foreign.ListAsync(token)]);
         var stream = new DeployStream(_server.Api);
 
         await _server.TerminateAsync(ct);

@@ -25,7 +25,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
 
         await server.DeployAndWaitAsync(stack, $"services: {{web: {{{Web}, configs: [c], ports: ['8080']}}}}\nconfigs: {{c: {{content: text}}}}", Ct);
 
-        Assert.Equal("text", (await AdminOf(server).RunAsync(Ct, "exec", $"{stack}_web", "cat", "/c")).Expect(0).Output);
+        Assert.Equal("text", (await GetAdmin(server).RunAsync(Ct, "exec", $"{stack}_web", "cat", "/c")).Expect(0).Output);
         Assert.Empty(allowed.Intersect(["CAP_SYS_MODULE", "CAP_SYS_RAWIO", "CAP_SETUID", "CAP_MKNOD"]));
         Assert.Equal("", await HostTool.RunAsync(Ct, "find", server.DataDirectory, server.ConfigPath, "-xdev", "-path", "*/files/*", "-prune", "-o", "(", "-type", "f", "-o", "-type", "d", ")", "-perm", "/077", "-printf", "%m %p\\n"));
     }
@@ -35,7 +35,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
     public async Task Where_the_cluster_forbids_root_a_deployer_runs_commands_as_the_containers_user_alone()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
-        var (admin, deployer, stack) = (AdminOf(server), await server.DeployerAsync(Ct), RandomStack.Named("root"));
+        var (admin, deployer, stack) = (GetAdmin(server), await server.DeployerAsync(Ct), RandomStack.Named("root"));
         await server.DeployAndWaitAsync(stack, $"services: {{web: {{{Web}, user: '1000', security_opt: [no-new-privileges]}}, old: {{{Web}}}}}", Ct);
         string[] asRoot = ["exec", "--user", "0", $"{stack}_web", "id", "-u"];
         Assert.Equal("0\n", (await deployer.RunAsync(Ct, asRoot)).Expect(0).Output);
@@ -45,7 +45,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         Assert.Equal("1000\n", (await deployer.RunAsync(Ct, "exec", $"{stack}_web", "id", "-u")).Expect(0).Output);
         var refused = await deployer.RunAsync(Ct, asRoot);
         Assert.True(refused is { ExitCode: not 0, Output: "" } && refused.Errors.Contains("--allow-add 'user=root'", StringComparison.Ordinal), refused.Output + refused.Errors);
-        await server.UntilAsync(async ct => (await server.Api.TextAsync("/v1/events?type=request.refused", ct)).Contains("/exec", StringComparison.Ordinal), Eventually.Patience, "the attempt is on record", Ct);
+        await server.UntilAsync(async ct => (await server.Api.GetTextAsync("/v1/events?type=request.refused", ct)).Contains("/exec", StringComparison.Ordinal), Eventually.Patience, "the attempt is on record", Ct);
         Assert.Contains("--allow-add 'user=root'", (await deployer.RunAsync(Ct, "exec", $"{stack}_old", "id", "-u")).Errors, StringComparison.Ordinal);
         Assert.Equal("0\n", (await admin.RunAsync(Ct, asRoot)).Expect(0).Output);
     }
@@ -57,7 +57,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         await using var server = await ServerProcess.StartAsync(engine, Ct);
         await using var foreign = await ForeignThings.MakeAsync(engine, Ct);
         await server.UntilItsNodeIsReadyAsync(Ct);
-        var before = await foreign.SeenAsync(Ct);
+        var before = await foreign.ListAsync(Ct);
         var (container, volume, network) = foreign.Names;
         var stack = RandomStack.Named("takes");
         using var http = new HttpClient(UnixSocketHttp.HandlerFor(server.SocketPath)) { BaseAddress = new Uri("http://gantry") };
@@ -66,7 +66,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         await server.DeployAndWaitAsync(stack, $"services: {{web: {{{Web}, volumes: ['v:/v']}}}}\nvolumes: {{v: {{name: {volume}}}}}", Ct);
         await server.Api.DeployAsync(stack, $"services: {{web: {{{Web}, container_name: {container}, networks: [n]}}}}\nnetworks: {{n: {{name: {network}}}}}", Ct);
         await server.UntilAsync(async ct => (await server.Api.TasksAsync(stack, all: true, ct)).Any(t => t.State == "failed"), Eventually.Patience, "the node refuses the network", Ct);
-        (await AdminOf(server).RunAsync(Ct, "stack", "rm", stack, "--volumes", "--yes")).Expect(0);
+        (await GetAdmin(server).RunAsync(Ct, "stack", "rm", stack, "--volumes", "--yes")).Expect(0);
         foreach (var (path, method, query, name) in
             from path in paths
             where path.Key.Contains('{', StringComparison.Ordinal)
@@ -80,10 +80,10 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
             Assert.True((int)answer.StatusCode < 500, $"{method} {request.RequestUri}: {answer.StatusCode}");
         }
 
-        Assert.Equal(before, await foreign.SeenAsync(Ct));
+        Assert.Equal(before, await foreign.ListAsync(Ct));
     }
 
-    private static GantryCommand AdminOf(ServerProcess server) => new(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
+    private static GantryCommand GetAdmin(ServerProcess server) => new(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
 
     private static string UnitFile([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "packaging", "systemd", "gantry.service");
 

@@ -95,8 +95,8 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
         var answer = await _server.Api.TryDeployAsync(stack, Compose, ct);
 
         Assert.Equal(422, (int)answer.Status);
-        Assert.Contains("one", ServerApi.Words(answer.Problem), StringComparison.Ordinal);
-        Assert.Contains("two", ServerApi.Words(answer.Problem), StringComparison.Ordinal);
+        Assert.Contains("one", ServerApi.Describe(answer.Problem), StringComparison.Ordinal);
+        Assert.Contains("two", ServerApi.Describe(answer.Problem), StringComparison.Ordinal);
     }
 
     private const string Ordered = """

@@ -195,7 +195,7 @@ internal sealed class FaultRun : IAsyncDisposable
         foreach (var (machine, things) in _foreign)
         {
             await things.StartAgainAsync(ct);
-            _foreignBefore[machine] = await things.SeenAsync(ct);
+            _foreignBefore[machine] = await things.ListAsync(ct);
         }
 
         _slots = [.. Running()];
@@ -261,7 +261,7 @@ internal sealed class FaultRun : IAsyncDisposable
             if (_disturbed.Contains(machine.Name))
                 Assert.Equal(_foreignBefore[machine].Select(line => line.Split(" started at ")[0]), await things.PresentAsync(ct));
             else
-                Assert.Equal(_foreignBefore[machine], await things.SeenAsync(ct));
+                Assert.Equal(_foreignBefore[machine], await things.ListAsync(ct));
         }
     }
 
@@ -271,11 +271,11 @@ internal sealed class FaultRun : IAsyncDisposable
         var stacks = (await Cluster.Server.Api.StacksAsync(ct)).Items.Select(s => s.Name).ToHashSet();
         foreach (var machine in Cluster.Lab.Machines)
         {
-            var containers = await machine.Engine.Engine.Containers.ListAsync(EngineObjectFilter.Label(GantryObjectLabels.Task), all: true, ct);
-            var networks = await machine.Engine.Engine.Networks.ListAsync(EngineObjectFilter.Label(GantryObjectLabels.Cluster), ct);
+            var containers = await machine.Engine.Engine.Containers.ListAsync(EngineObjectFilter.FromLabel(GantryObjectLabels.Task), all: true, ct);
+            var networks = await machine.Engine.Engine.Networks.ListAsync(EngineObjectFilter.FromLabel(GantryObjectLabels.Cluster), ct);
             if (!containers.All(c => tasks.Contains(c.Labels[GantryObjectLabels.Task])) || !networks.All(n => stacks.Contains(n.Labels?[GantryObjectLabels.Stack] ?? "")))
                 return false;
-            var unused = await machine.Engine.Engine.Volumes.ListAsync(EngineObjectFilter.None.And("dangling", "true"), ct);
+            var unused = await machine.Engine.Engine.Volumes.ListAsync(EngineObjectFilter.None.With("dangling", "true"), ct);
             if (!unused.All(_foreign[machine].Has))
                 return false;
         }

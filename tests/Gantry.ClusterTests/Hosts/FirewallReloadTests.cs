@@ -23,17 +23,17 @@ public sealed class FirewallReloadTests
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct);
         var (machine, stack) = (cluster.ServerMachine, RandomStack.Named("reload"));
         await cluster.Server.DeployAndWaitAsync(stack, Compose, ct);
-        var web = await InAsync("web", "hostname -i");
+        var web = await ExecInServiceAsync("web", "hostname -i");
 
         await machine.Network.RunAsync(ct, "sh", "-c", "iptables -P FORWARD ACCEPT; iptables -F; iptables -t nat -F; nft flush ruleset");
 
-        await Eventually.HoldsAsync(async _ => await ReachesAsync("web", LabSwitch.AddressOf(254)), Eventually.Patience, () => cluster.StoryAsync("a container reaches a neighbour of its node"), ct);
+        await Eventually.HoldsAsync(async _ => await ReachesAsync("web", LabSwitch.GetAddress(254)), Eventually.Patience, () => cluster.StoryAsync("a container reaches a neighbour of its node"), ct);
         Assert.Contains("root", await cluster.Lab.Switch.RunAsync(ct, "busybox", "wget", "-q", "-O", "-", $"http://{machine.Address}:8080/passwd"), StringComparison.Ordinal);
         Assert.False(await ReachesAsync("stranger", web));
 
-        async Task<bool> ReachesAsync(string service, string address) => await InAsync(service, $"ping -c 1 -W 1 {address} >/dev/null && echo yes || true") == "yes";
+        async Task<bool> ReachesAsync(string service, string address) => await ExecInServiceAsync(service, $"ping -c 1 -W 1 {address} >/dev/null && echo yes || true") == "yes";
 
-        async Task<string> InAsync(string service, string script) =>
+        async Task<string> ExecInServiceAsync(string service, string script) =>
             (await machine.Engine.DockerAsync(ct, "exec", machine.Engine.Running().Single(c => c.Slot == $"{stack}_{service}.1").Name, "sh", "-c", script)).Trim();
     }
 }

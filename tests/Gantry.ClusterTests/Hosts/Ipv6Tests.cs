@@ -41,11 +41,11 @@ public sealed class Ipv6Tests
         await cluster.Server.DeployAndWaitAsync(_stack, Compose, Ct);
 
         await UntilAllIsReachedAsync(cluster);
-        var replicas = await AddressesOfAsync(machines[0], "tasks.web");
+        var replicas = await GetAddressesAsync(machines[0], "tasks.web");
         foreach (var machine in machines)
         {
-            var targets = replicas.Append(Fixed).Concat(await AddressesOfAsync(machine, "web"));
-            Assert.All(await Task.WhenAll(targets.Select(a => AskAsync(machine, "stranger", a))), answer => Assert.Equal("", answer));
+            var targets = replicas.Append(Fixed).Concat(await GetAddressesAsync(machine, "web"));
+            Assert.All(await Task.WhenAll(targets.Select(a => RequestAsync(machine, "stranger", a))), answer => Assert.Equal("", answer));
             Assert.Equal("", await ShellAsync(machine, "db", "ping -6 -c 1 -W 1 fd00:6::1 | grep 'bytes from'"));
             Assert.NotEqual("", await ShellAsync(machine, "client", "ping -6 -c 1 -W 5 fd00:6::1 | grep 'bytes from'"));
         }
@@ -75,30 +75,30 @@ public sealed class Ipv6Tests
         foreach (var machine in cluster.Lab.Machines)
         {
             foreach (var service in (string[])["web", "db"])
-                await Eventually.HoldsAsync(async _ => (problem = await ProblemOfAsync(machine, service)) is null, Eventually.Patience, () => cluster.StoryAsync($"{machine.Name}: {problem}"), Ct);
-            Assert.Equal([Fixed], await AddressesOfAsync(machine, "tasks.fixed"));
-            await Eventually.HoldsAsync(async _ => await AskAsync(machine, "client", Fixed) != "", Eventually.Patience, () => cluster.StoryAsync($"{machine.Name} reaches {Fixed}"), Ct);
+                await Eventually.HoldsAsync(async _ => (problem = await GetProblemAsync(machine, service)) is null, Eventually.Patience, () => cluster.StoryAsync($"{machine.Name}: {problem}"), Ct);
+            Assert.Equal([Fixed], await GetAddressesAsync(machine, "tasks.fixed"));
+            await Eventually.HoldsAsync(async _ => await RequestAsync(machine, "client", Fixed) != "", Eventually.Patience, () => cluster.StoryAsync($"{machine.Name} reaches {Fixed}"), Ct);
         }
     }
 
     /// <returns>Null if the client reaches both replicas, by their addresses and by that of the service.</returns>
-    private async Task<string?> ProblemOfAsync(LabMachine machine, string service)
+    private async Task<string?> GetProblemAsync(LabMachine machine, string service)
     {
-        var (replicas, ofAll) = (await AddressesOfAsync(machine, $"tasks.{service}"), await AddressesOfAsync(machine, service));
+        var (replicas, ofAll) = (await GetAddressesAsync(machine, $"tasks.{service}"), await GetAddressesAsync(machine, service));
         if (replicas.Count != 2 || ofAll.Count != 1 || replicas.Contains(ofAll[0]))
             return $"{service} is {string.Join(' ', ofAll)}, its replicas are {string.Join(' ', replicas)}";
-        var direct = (await Task.WhenAll(replicas.Select(a => AskAsync(machine, "client", a)))).Select(a => a.Split(' ')).ToList();
+        var direct = (await Task.WhenAll(replicas.Select(a => RequestAsync(machine, "client", a)))).Select(a => a.Split(' ')).ToList();
         if (direct.Exists(a => a.Length != 2) || direct[0][0] == direct[1][0] || direct[0][1] != direct[1][1])
             return $"two replicas of {service} must see the same caller: {string.Join("; ", direct.Select(a => string.Join(' ', a)))}";
-        string[] inTurn = [await AskAsync(machine, "client", ofAll[0]), await AskAsync(machine, "client", ofAll[0])];
+        string[] inTurn = [await RequestAsync(machine, "client", ofAll[0]), await RequestAsync(machine, "client", ofAll[0])];
         return inTurn.Select(a => a.Split(' ')[0]).ToHashSet().SetEquals(direct.Select(a => a[0])) ? null : $"{ofAll[0]} led to {string.Join("; ", inTurn)}";
     }
 
-    private async Task<IReadOnlyList<string>> AddressesOfAsync(LabMachine machine, string name) =>
+    private async Task<IReadOnlyList<string>> GetAddressesAsync(LabMachine machine, string name) =>
         [.. (await ShellAsync(machine, "client", $"nslookup -type=aaaa {name} | sed 1,3d | grep ^Address")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split(' ')[^1]).Distinct()];
 
     /// <returns>The replica's host name and the address that it saw; empty if nobody answers.</returns>
-    private Task<string> AskAsync(LabMachine machine, string service, string address) =>
+    private Task<string> RequestAsync(LabMachine machine, string service, string address) =>
         ShellAsync(machine, service, $"timeout 2 wget -q -O - http://[{address}]:8080/cgi-bin/who 2>/dev/null");
 
     private async Task<string> ShellAsync(LabMachine machine, string service, string script)

@@ -116,7 +116,7 @@ internal sealed class LabCluster : IAsyncDisposable
     {
         foreach (var node in (await Server.Api.NodesAsync(ct)).Items)
         {
-            var folder = Directory.CreateDirectory(TaskSecretFiles.FolderOf(node.Id)).FullName;
+            var folder = Directory.CreateDirectory(TaskSecretFiles.GetFolder(node.Id)).FullName;
             _secretFolders.Add(folder);
             await HostTool.RunAsync(ct, "mount", "-t", "ramfs", "-o", "mode=0700", "gantry-files", folder);
         }

@@ -23,7 +23,7 @@ internal sealed class LabMachine : IAsyncDisposable
 
     public string Name => $"m{Number}";
 
-    public string Address => LabSwitch.AddressOf(Number);
+    public string Address => LabSwitch.GetAddress(Number);
 
     public HostNamespace Network { get; }
 

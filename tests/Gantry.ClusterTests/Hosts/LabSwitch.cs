@@ -20,7 +20,7 @@ internal sealed partial class LabSwitch : IAsyncDisposable
     /// <summary>The network of a neighbour of the machines, which is no node.</summary>
     public HostNamespace Neighbour => _network;
 
-    public static string AddressOf(int number) => $"10.99.0.{number}";
+    public static string GetAddress(int number) => $"10.99.0.{number}";
 
     public static async Task<LabSwitch> CreateAsync(CancellationToken ct)
     {
@@ -47,7 +47,7 @@ internal sealed partial class LabSwitch : IAsyncDisposable
         // Its address on the wire stays the same over a reboot, as a real card's: the others remember it, and would talk past it.
         await IpAsync(host, ct, "link", "add", "eth0", "address", $"02:00:00:00:01:{number:x2}", "type", "veth", "peer", "name", Port(number), "netns", _network.Name);
         await IpAsync(_network, ct, "link", "set", Port(number), "master", Bridge, "up");
-        await IpAsync(host, ct, "address", "add", $"{AddressOf(number)}/24", "dev", "eth0");
+        await IpAsync(host, ct, "address", "add", $"{GetAddress(number)}/24", "dev", "eth0");
         await IpAsync(host, ct, "link", "set", "eth0", "up");
         await IpAsync(host, ct, "route", "add", "default", "via", Gateway);
     }
@@ -71,7 +71,7 @@ internal sealed partial class LabSwitch : IAsyncDisposable
         }
         """);
 
-    public async Task<IReadOnlyList<SeenTraffic>> SeenAsync(CancellationToken ct) =>
+    public async Task<IReadOnlyList<SeenTraffic>> ReadTrafficAsync(CancellationToken ct) =>
     [
         .. Packet().Matches(await _network.RunAsync(ct, "nft", "-n", "list", "set", "bridge", "watch", "seen"))
             .Select(m => new SeenTraffic(m.Groups[1].Value, m.Groups[2].Value, m.Groups[3].Value, Math.Min(Number(m.Groups[4]), Number(m.Groups[5])))),

@@ -103,7 +103,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         await One.KillEngineAsync(ct);
         var others = Enumerable.Range(0, 8).Select(_ => Process.Start("unshare", ["--mount", "sleep", "60"])).ToList();
         await Eventually.HoldsAsync(
-            _ => Task.FromResult(others.All(o => HostProcesses.NamespaceOf("mnt", o.Id) != HostProcesses.NamespaceOf("mnt", Environment.ProcessId))),
+            _ => Task.FromResult(others.All(o => HostProcesses.GetNamespace("mnt", o.Id) != HostProcesses.GetNamespace("mnt", Environment.ProcessId))),
             Eventually.Patience, () => Task.FromResult("each has mounts of its own"), ct);
 
         await One.KillEngineAsync(ct);

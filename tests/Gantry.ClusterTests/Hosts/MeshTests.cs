@@ -86,12 +86,12 @@ public sealed class MeshTests
         await CheckAsync(own, OtherPort);
         foreach (var machine in machines)
         {
-            Assert.Equal("fixed", await AskAsync(machine, own, "172.29.0.77"));
-            Assert.Equal("fixed", await AskAsync(machine, own, "fixed"));
+            Assert.Equal("fixed", await RequestAsync(machine, own, "172.29.0.77"));
+            Assert.Equal("fixed", await RequestAsync(machine, own, "fixed"));
         }
 
         // Workers speak to the manager, a client asked for the published port, and all else is in WireGuard.
-        var seen = await cluster.Lab.Switch.SeenAsync(Ct);
+        var seen = await cluster.Lab.Switch.ReadTrafficAsync(Ct);
         Assert.Equal(["17:51820", "6:4000", $"6:{Port}", $"6:{OtherPort}"], seen.Select(s => $"{s.Protocol}:{s.Port}").Distinct().Order(StringComparer.Ordinal));
         Assert.Subset(machines.Select(m => m.Address).ToHashSet(), seen.SelectMany(s => new[] { s.From, s.To }).ToHashSet());
 
@@ -117,7 +117,7 @@ public sealed class MeshTests
         // Without a virtual address, the name is that of the replicas.
         await cluster.Server.DeployAndWaitAsync(shop, Shop.Replace("{mode: global}", "{mode: global, endpoint_mode: dnsrr}", StringComparison.Ordinal), Ct);
         await Eventually.HoldsAsync(
-            async ct => (await AddressesOfAsync(machines[1], shop, "web")).Count == machines.Count, Eventually.Patience, () => cluster.StoryAsync("the name resolves to all replicas"), Ct);
+            async ct => (await GetAddressesAsync(machines[1], shop, "web")).Count == machines.Count, Eventually.Patience, () => cluster.StoryAsync("the name resolves to all replicas"), Ct);
         await cluster.Server.DeployAndWaitAsync(RandomStack.Named("peers"), Peers, Ct);
 
         async Task<int> RepairsAsync() => (await cluster.GantryAsync(Ct, "events")).Output.Split("node.rules_repaired").Length;
@@ -127,27 +127,27 @@ public sealed class MeshTests
             foreach (var machine in machines)
             {
                 // One address for each replica, and each of them answers; one for all, which leads to each in turn.
-                var addresses = await AddressesOfAsync(machine, stack, "tasks.web");
+                var addresses = await GetAddressesAsync(machine, stack, "tasks.web");
                 HashSet<string> all = [.. addresses];
                 Assert.Equal(machines.Count, all.Count);
-                var ofAll = Assert.Single(await AddressesOfAsync(machine, stack, "web"));
-                Assert.Equal(all, await AnswersAsync(() => AskAsync(machine, stack, ofAll)));
+                var ofAll = Assert.Single(await GetAddressesAsync(machine, stack, "web"));
+                Assert.Equal(all, await AnswersAsync(() => RequestAsync(machine, stack, ofAll)));
                 foreach (var address in addresses)
-                    Assert.Equal(address, await AskAsync(machine, stack, address));
+                    Assert.Equal(address, await RequestAsync(machine, stack, address));
 
-                Assert.Equal([ofAll], await AddressesOfAsync(machine, stack, $"web.{stack}"));
-                Assert.Equal([ofAll], await AddressesOfAsync(machine, stack, $"web.{stack}.gantry.internal"));
+                Assert.Equal([ofAll], await GetAddressesAsync(machine, stack, $"web.{stack}"));
+                Assert.Equal([ofAll], await GetAddressesAsync(machine, stack, $"web.{stack}.gantry.internal"));
 
                 // Neither stack reaches the other's.
-                var others = await AddressesOfAsync(machine, stranger, "tasks.web");
-                Assert.Equal(others, await Task.WhenAll(others.Select(a => AskAsync(machine, stranger, a))));
-                Assert.All(await Task.WhenAll(others.Select(a => AskAsync(machine, stack, a))), answer => Assert.Equal("", answer));
-                Assert.All(await Task.WhenAll(addresses.Append(ofAll).Select(a => AskAsync(machine, stranger, a))), answer => Assert.Equal("", answer));
-                Assert.Empty(await AddressesOfAsync(machine, stranger, $"web.{stack}"));
+                var others = await GetAddressesAsync(machine, stranger, "tasks.web");
+                Assert.Equal(others, await Task.WhenAll(others.Select(a => RequestAsync(machine, stranger, a))));
+                Assert.All(await Task.WhenAll(others.Select(a => RequestAsync(machine, stack, a))), answer => Assert.Equal("", answer));
+                Assert.All(await Task.WhenAll(addresses.Append(ofAll).Select(a => RequestAsync(machine, stranger, a))), answer => Assert.Equal("", answer));
+                Assert.Empty(await GetAddressesAsync(machine, stranger, $"web.{stack}"));
                 await AssertOnlyPortsAreOpenAsync(cluster.Lab.Switch, machine, [.. addresses, ofAll, .. others]);
 
-                Assert.Equal(all, await AnswersAsync(() => AskAsync(machines[0], $"http://{machine.Address}:{port}/")));
-                Assert.Equal(all, await AnswersAsync(() => AskAsync(machine, $"http://[::1]:{port}/")));
+                Assert.Equal(all, await AnswersAsync(() => RequestAsync(machines[0], $"http://{machine.Address}:{port}/")));
+                Assert.Equal(all, await AnswersAsync(() => RequestAsync(machine, $"http://[::1]:{port}/")));
             }
         }
 
@@ -170,7 +170,7 @@ public sealed class MeshTests
         worker.DetectsAddress = true;
         worker.StartAgain();
         await cluster.Server.DeployAndWaitAsync(stack, Stranger, Ct);
-        var moved = LabSwitch.AddressOf(102);
+        var moved = LabSwitch.GetAddress(102);
 
         await worker.Machine.Network.RunAsync(Ct, "sh", "-c", $"way=$(ip route show default); ip -4 address flush dev eth0; ip address add {moved}/24 dev eth0; ip route add $way");
 
@@ -179,7 +179,7 @@ public sealed class MeshTests
         await Eventually.HoldsAsync(AreAllReachedAsync, Eventually.Patience, () => cluster.StoryAsync("both replicas answer"), Ct);
 
         async Task<bool> AreAllReachedAsync(CancellationToken ct) =>
-            await AddressesOfAsync(first, stack, "tasks.web") is { Count: 2 } both && both.SequenceEqual(await Task.WhenAll(both.Select(a => AskAsync(first, stack, a))));
+            await GetAddressesAsync(first, stack, "tasks.web") is { Count: 2 } both && both.SequenceEqual(await Task.WhenAll(both.Select(a => RequestAsync(first, stack, a))));
     }
 
     [Fact]
@@ -195,8 +195,8 @@ public sealed class MeshTests
             """);
         await first.Network.RunAsync(Ct, "ip", "route", "add", behind.Address, "dev", "eth0", "mtu", "1400");
         await cluster.Server.DeployAndWaitAsync(stack, Shop, Ct);
-        var addresses = await AddressesOfAsync(behind, stack, "tasks.web");
-        await Eventually.HoldsAsync(async _ => addresses.SequenceEqual(await Task.WhenAll(addresses.Select(a => AskAsync(behind, stack, a)))), Eventually.Patience, () => cluster.StoryAsync("both replicas answer"), Ct);
+        var addresses = await GetAddressesAsync(behind, stack, "tasks.web");
+        await Eventually.HoldsAsync(async _ => addresses.SequenceEqual(await Task.WhenAll(addresses.Select(a => RequestAsync(behind, stack, a)))), Eventually.Patience, () => cluster.StoryAsync("both replicas answer"), Ct);
 
         // A subnet of its own gives each node further addresses, which the other one has to allow.
         await cluster.Server.DeployAndWaitAsync(RandomStack.Named("own"), $"{Stranger}\n{WithSubnet}", Ct);
@@ -247,22 +247,22 @@ public sealed class MeshTests
     {
         foreach (var container in containers)
             await neighbour.RunAsync(Ct, "ip", "route", "replace", container, "via", machine.Address);
-        Assert.All(await Task.WhenAll(containers.Select(AskAsync)), answer => Assert.Equal("", answer));
-        Assert.NotEqual("", await AskAsync(machine.Address));
+        Assert.All(await Task.WhenAll(containers.Select(RequestAsync)), answer => Assert.Equal("", answer));
+        Assert.NotEqual("", await RequestAsync(machine.Address));
 
-        async Task<string> AskAsync(string address) => await neighbour.RunAsync(Ct, "sh", "-c", Asking("busybox nc", address));
+        async Task<string> RequestAsync(string address) => await neighbour.RunAsync(Ct, "sh", "-c", Asking("busybox nc", address));
     }
 
-    private static async Task<IReadOnlyList<string>> AddressesOfAsync(LabMachine machine, string stack, string name)
+    private static async Task<IReadOnlyList<string>> GetAddressesAsync(LabMachine machine, string stack, string name)
     {
         var answer = await ShellAsync(machine, stack, $"nslookup {name} | sed 1,3d");
         return [.. answer.Split('\n').Where(l => l.StartsWith("Address", StringComparison.Ordinal)).Select(l => l.Split(' ')[^1]).Order(StringComparer.Ordinal)];
     }
 
-    private static Task<string> AskAsync(LabMachine machine, string url) => machine.Network.RunAsync(Ct, "busybox", "wget", "-q", "-O", "-", url);
+    private static Task<string> RequestAsync(LabMachine machine, string url) => machine.Network.RunAsync(Ct, "busybox", "wget", "-q", "-O", "-", url);
 
     /// <returns>Empty if nobody answers.</returns>
-    private static async Task<string> AskAsync(LabMachine machine, string stack, string address) =>
+    private static async Task<string> RequestAsync(LabMachine machine, string stack, string address) =>
         (await ShellAsync(machine, stack, Asking("nc", address))).Trim();
 
     private static string Asking(string nc, string address) => $"printf 'GET / HTTP/1.0\\r\\n\\r\\n' | {nc} -w 2 {address} {Port} 2>/dev/null | tail -n 1";

@@ -187,7 +187,7 @@ public sealed class PageActionTests
         await Page.Locator(".log-error").GetByText("no backup").WaitForAsync();
         await Page.Locator(".log-debug").GetByText("cache is cold").WaitForAsync();
 
-        async Task<int> WrittenAsync(CancellationToken ct) => (await Server.Api.TextAsync("/v1/services/shop_web/logs", ct)).Count(c => c == '\n');
+        async Task<int> WrittenAsync(CancellationToken ct) => (await Server.Api.GetTextAsync("/v1/services/shop_web/logs", ct)).Count(c => c == '\n');
     }
 
     private async Task UseNodesAsync()

@@ -28,7 +28,7 @@ public sealed class WorkerUninstallTests
         Assert.NotEqual(before, await StateAsync());
 
         // Put there by hand: the engines of a lab do not see what a worker mounts.
-        var files = TaskSecretFiles.FolderOf((await cluster.Server.Api.NodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id);
+        var files = TaskSecretFiles.GetFolder((await cluster.Server.Api.NodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id);
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(files).FullName, "secret"), "clear", ct);
 
         var running = await Assert.ThrowsAnyAsync<Exception>(UninstallAsync);

@@ -21,7 +21,7 @@ internal sealed class ProxyProcess : IAsyncDisposable
     {
         var runtime = new IngressRuntimeFolder(folder.CreateSubdirectory("i").FullName);
         await File.WriteAllBytesAsync(runtime.Config, JsonWithoutDefaults.WriteBytes(config), ct);
-        IngressRuntimeFolder.Link(runtime.Program, binary);
+        IngressRuntimeFolder.ReplaceLink(runtime.Program, binary);
         string[] arguments =
         [
             "ingress", "keep", "--folder", runtime.Path, "--owner", folder.FullName,

@@ -86,7 +86,7 @@ public sealed class CaRotationTests
         async token => (await CaAsync(cluster, token)).Rotation is null, FollowsWithin, () => cluster.StoryAsync("the rotation is over"), ct);
 
     private static async Task<CaItem> CaAsync(LabCluster cluster, CancellationToken ct) =>
-        JsonSerializer.Deserialize(await cluster.Server.Api.TextAsync("/v1/ca", ct), ApiJsonContext.Default.CaItem)!;
+        JsonSerializer.Deserialize(await cluster.Server.Api.GetTextAsync("/v1/ca", ct), ApiJsonContext.Default.CaItem)!;
 
     private static Task<CommandOutcome> GantryAsync(LabCluster cluster, CancellationToken ct, params string[] line) =>
         new GantryCommand(cluster.Server.Folder).RunAsync(ct, ["--host", $"unix://{cluster.Server.SocketPath}", .. line]);

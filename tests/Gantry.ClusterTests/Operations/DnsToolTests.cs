@@ -52,17 +52,17 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
         ];
         foreach (var question in questions)
         {
-            var ours = await AskAsync([.. inside, "dig", $"@{gateway}", .. question]);
-            Assert.Equal(ours, await AskAsync([.. inside, "kdig", $"@{gateway}", .. question]));
-            Assert.Equal(ours, await AskAsync([.. inside, "kdig", $"@{gateway}", "+tcp", .. question]));
-            Assert.Equal(ours, await AskAsync(["dig", "@127.0.0.1", "-p", $"{dnsmasq.Port}", .. question]));
+            var ours = await QueryAsync([.. inside, "dig", $"@{gateway}", .. question]);
+            Assert.Equal(ours, await QueryAsync([.. inside, "kdig", $"@{gateway}", .. question]));
+            Assert.Equal(ours, await QueryAsync([.. inside, "kdig", $"@{gateway}", "+tcp", .. question]));
+            Assert.Equal(ours, await QueryAsync(["dig", "@127.0.0.1", "-p", $"{dnsmasq.Port}", .. question]));
         }
 
         string[] ports = ["NOERROR", $"_http._tcp.web.{stack}.gantry.internal. SRV 0 1 80 web.{stack}.gantry.internal."];
-        Assert.Equal(ports, await AskAsync([.. inside, "dig", $"@{gateway}", "SRV", ports[1].Split(' ')[0]]));
-        Assert.Equal(ports, await AskAsync([.. inside, "kdig", $"@{gateway}", "SRV", ports[1].Split(' ')[0]]));
-        Assert.Equal(4, (await AskAsync([.. inside, "kdig", $"@{gateway}", "SRV", "db"])).Count);
-        Assert.Equal(["REFUSED"], await AskAsync(["kdig", $"@{gateway}", "web"]));
+        Assert.Equal(ports, await QueryAsync([.. inside, "dig", $"@{gateway}", "SRV", ports[1].Split(' ')[0]]));
+        Assert.Equal(ports, await QueryAsync([.. inside, "kdig", $"@{gateway}", "SRV", ports[1].Split(' ')[0]]));
+        Assert.Equal(4, (await QueryAsync([.. inside, "kdig", $"@{gateway}", "SRV", "db"])).Count);
+        Assert.Equal(["REFUSED"], await QueryAsync(["kdig", $"@{gateway}", "web"]));
 
         // Each of these was answered above: all but the name that does not exist without an error.
         var asked = Path.Combine(_server.Folder, "questions");
@@ -78,7 +78,7 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     /// <returns>The status, then the answers in alphabetical order, without their times to live, which are at most 5 s.</returns>
-    private static async Task<IReadOnlyList<string>> AskAsync(string[] command)
+    private static async Task<IReadOnlyList<string>> QueryAsync(string[] command)
     {
         var text = await HostTool.RunAsync(Ct, [.. command, "+noauthority", "+noadditional"]);
         var lines = text.Split('\n');

@@ -29,9 +29,9 @@ public sealed class DoctorTests
             "--host", $"unix://{cluster.Server.SocketPath}", "--data-dir", cluster.Server.DataDirectory, "--engine", $"unix://{cluster.ServerMachine.Engine.SocketPath}",
         ];
 
-        var server = await AskAsync(cluster, cluster.ServerMachine, 0, onServer, ct);
-        var well = await AskAsync(cluster, machine, 0, onWorker, ct);
-        var stranger = await AskAsync(cluster, machine, 1, ["--data-dir", OfAnotherCluster(worker), .. onWorker[2..]], ct);
+        var server = await RunDoctorAsync(cluster, cluster.ServerMachine, 0, onServer, ct);
+        var well = await RunDoctorAsync(cluster, machine, 0, onWorker, ct);
+        var stranger = await RunDoctorAsync(cluster, machine, 1, ["--data-dir", CopyWithForeignCa(worker), .. onWorker[2..]], ct);
 
         Assert.StartsWith("pass server, with data in ", server["role"]);
         Assert.StartsWith("pass the control API and workers: process gantry (pid ", server["port 4000"]);
@@ -48,8 +48,8 @@ public sealed class DoctorTests
         using var dns = NetworkNamespace.Open($"/run/netns/{machine.Network.Name}", SocketType.Dgram, ProtocolType.Udp);
         dns.Bind(new IPEndPoint(IPAddress.Any, 53));
         await cluster.Server.KillAsync(ct);
-        var ill = await AskAsync(cluster, machine, 1, [.. onWorker[..2], "--engine", "unix:///nowhere/e.sock"], ct);
-        var engine = await AskAsync(cluster, machine, 1, onWorker, ct);
+        var ill = await RunDoctorAsync(cluster, machine, 1, [.. onWorker[..2], "--engine", "unix:///nowhere/e.sock"], ct);
+        var engine = await RunDoctorAsync(cluster, machine, 1, onWorker, ct);
 
         Assert.Equal($"fail {worker.DataDirectory} has mode 0705: other users can read keys and state. -> chmod 700 {worker.DataDirectory}", ill["data directory"]);
         Assert.StartsWith("fail No Docker socket found at unix:///nowhere/e.sock. -> Install and start Docker", ill["engine"]);
@@ -61,24 +61,24 @@ public sealed class DoctorTests
     }
 
     /// <returns>Of each check the result, what was found and what to do.</returns>
-    private static async Task<Dictionary<string, string>> AskAsync(LabCluster cluster, LabMachine machine, int exitCode, string[] args, CancellationToken ct)
+    private static async Task<Dictionary<string, string>> RunDoctorAsync(LabCluster cluster, LabMachine machine, int exitCode, string[] args, CancellationToken ct)
     {
         var command = new GantryCommand(cluster.Server.Folder) { Host = machine.Network };
         var outcome = (await command.RunAsync(ct, ["doctor", "-o", "json", .. args])).Expect(exitCode);
         using var document = JsonDocument.Parse(outcome.Output);
         return document.RootElement.GetProperty("items").EnumerateArray()
             .GroupBy(c => c.GetProperty("name").GetString()!)
-            .ToDictionary(c => c.Key, c => Text(c.First()));
+            .ToDictionary(c => c.Key, c => Format(c.First()));
     }
 
-    private static string Text(JsonElement check)
+    private static string Format(JsonElement check)
     {
         var fix = check.GetProperty("fix").GetString();
         return $"{check.GetProperty("result").GetString()} {check.GetProperty("detail").GetString()}{(fix is null ? "" : $" -> {fix}")}";
     }
 
     // The same node, which was told another CA when it joined.
-    private static string OfAnotherCluster(WorkerProcess worker)
+    private static string CopyWithForeignCa(WorkerProcess worker)
     {
         var copy = Directory.CreateDirectory(Path.Combine(worker.DataDirectory, "..", "stranger"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute).FullName;
         File.Copy(Path.Combine(worker.DataDirectory, "node.key"), Path.Combine(copy, "node.key"));

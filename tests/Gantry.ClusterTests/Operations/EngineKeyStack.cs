@@ -49,13 +49,13 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
         await HostTool.TryRunAsync(CancellationToken.None, "docker", "volume", "rm", $"{_stack}-there");
     }
 
-    internal string SeenOf(EngineRow row) => _seen[row];
+    internal string GetObserved(EngineRow row) => _seen[row];
 
     /// <summary>What stands in a row, as it is in this run.</summary>
     internal string Chosen(string text) => _chosen.Aggregate(text, (t, c) => t.Replace(c.Key, c.Value, StringComparison.Ordinal));
 
     /// <summary>A compose file of these rows.</summary>
-    internal string TextOf(IEnumerable<KeyRow> rows)
+    internal string Format(IEnumerable<KeyRow> rows)
     {
         var services = rows.Select(r => r.Service).Distinct().Select(s => $"  {s}: {{image: busybox:1.36, command: [sleep, '3600'], stop_signal: SIGKILL}}\n");
         return Chosen(string.Join("---\n", rows.SelectMany(r => r.Documents).Prepend($"services:\n{string.Concat(services)}")));
@@ -113,7 +113,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
         foreach (var service in Rows.GroupBy(r => r.Service))
         {
             files.Add($"{service.Key}.yaml");
-            await FileAsync(files[^1], TextOf(service));
+            await FileAsync(files[^1], Format(service));
         }
 
         return files;
@@ -125,7 +125,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
     private async Task InspectAsync()
     {
         var containers = (await Server.Cluster.RunningAsync(_stack, Ct)).Where(c => c.Slot.EndsWith(".1", StringComparison.Ordinal)).ToDictionary(c => c.Slot[(_stack.Length + 1)..^2], c => c.Id);
-        foreach (var group in Rows.GroupBy(r => (Place: PlaceOf(r), Kind: r.Looked[0] is '{' or '!' ? r.Looked[0] : '$')))
+        foreach (var group in Rows.GroupBy(r => (Place: GetPlace(r), Kind: r.Looked[0] is '{' or '!' ? r.Looked[0] : '$')))
         {
             var looks = group.Select(r => Chosen(r.Looked)).ToList();
             var container = containers[group.Key.Place];
@@ -138,7 +138,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
     }
 
     // Whose container: of the row's own service, unless another's is named before the $.
-    private static string PlaceOf(EngineRow row) =>
+    private static string GetPlace(EngineRow row) =>
         row.Looked[0] is not ('{' or '!' or '$') ? row.Looked[..row.Looked.IndexOf('$', StringComparison.Ordinal)] : row.Service;
 
     private static async Task<string> ShellAsync(IEnumerable<string> looks, string[] shell)

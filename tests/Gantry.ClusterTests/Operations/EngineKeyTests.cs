@@ -18,7 +18,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     {
         var row = EngineKeyStack.Rows[number];
 
-        Assert.True(stack.Chosen(row.Seen) == stack.SeenOf(row), $"{keys}: {row.Written}\n--- seen with {row.Looked}\n{stack.SeenOf(row)}\n--- but not\n{stack.Chosen(row.Seen)}");
+        Assert.True(stack.Chosen(row.Seen) == stack.GetObserved(row), $"{keys}: {row.Written}\n--- seen with {row.Looked}\n{stack.GetObserved(row)}\n--- but not\n{stack.Chosen(row.Seen)}");
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     {
         var name = RandomStack.Named("unable");
         var rows = RefusedRows.ByEngine.Where(r => EngineKeyStack.IsMet(r.Needs)).ToList();
-        await stack.FileAsync("unable.yaml", stack.TextOf(rows.Select(r => r with { Written = $"restart: 'no'\n{r.Written}" })));
+        await stack.FileAsync("unable.yaml", stack.Format(rows.Select(r => r with { Written = $"restart: 'no'\n{r.Written}" })));
 
         (await stack.RunAsync("deploy", name, "-f", "unable.yaml", "--yes", "--detach")).Expect(0);
 
@@ -41,7 +41,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     public async Task What_no_engine_of_the_cluster_can_do_is_refused_by_name_all_at_once()
     {
         var spoken = Version.Parse(await HostTool.RunAsync(Ct, "docker", "version", "--format", "{{.Server.APIVersion}}"));
-        await stack.FileAsync("refused.yaml", stack.TextOf(RefusedRows.AtDeploy));
+        await stack.FileAsync("refused.yaml", stack.Format(RefusedRows.AtDeploy));
 
         var refused = await stack.RunAsync("deploy", RandomStack.Named("refused"), "-f", "refused.yaml", "--yes");
 

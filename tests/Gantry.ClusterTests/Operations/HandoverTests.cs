@@ -25,7 +25,7 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
         await Server.DeployAndWaitAsync(_stack, Compose(one, other), Ct);
         await Server.DeployAndWaitAsync(_stack, Compose(other, one), Ct);
 
-        Assert.Equal(("b\n", "a\n"), (await AskAsync(one), await AskAsync(other)));
+        Assert.Equal(("b\n", "a\n"), (await RequestAsync(one), await RequestAsync(other)));
 
         static string Compose(int a, int b) => $$"""
             services:
@@ -33,7 +33,7 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
               b: {image: "busybox:1.36", init: true, command: "sh -c 'echo b >/index.html; exec httpd -f -p 80 -h /'", ports: [{mode: host, target: 80, published: {{b}} }]}
             """;
 
-        static async Task<string> AskAsync(int port)
+        static async Task<string> RequestAsync(int port)
         {
             using var http = new HttpClient();
             return await http.GetStringAsync(new Uri($"http://127.0.0.1:{port}/"), Ct);
@@ -44,13 +44,13 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
     public async Task A_fixed_address_is_kept_free_and_passes_with_its_subnet_to_another_service_and_network()
     {
         await Server.DeployAndWaitAsync(_stack, Compose("fix", "back"), Ct);
-        Assert.Equal(Address, await AddressOfAsync("fix"));
+        Assert.Equal(Address, await GetAddressAsync("fix"));
 
         await Server.DeployAndWaitAsync(_stack, Compose("renamed", "back"), Ct);
-        Assert.Equal(Address, await AddressOfAsync("renamed"));
+        Assert.Equal(Address, await GetAddressAsync("renamed"));
 
         await Server.DeployAndWaitAsync(_stack, Compose("renamed", "front"), Ct);
-        Assert.Equal(Address, await AddressOfAsync("renamed"));
+        Assert.Equal(Address, await GetAddressAsync("renamed"));
 
         // The others start first, and have as many addresses as there are before and after the fixed one.
         static string Compose(string service, string network) => $$"""
@@ -86,7 +86,7 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
 
         await Server.DeployAndWaitAsync(_stack, Compose(service, network), Ct);
 
-        Assert.Equal(Address, await AddressOfAsync(service));
+        Assert.Equal(Address, await GetAddressAsync(service));
         Assert.DoesNotContain(await Server.Api.TasksAsync(_stack, all: true, Ct), task => task.State is "failed" or "rejected");
 
         // Without an init process, sleep ignores TERM: the old holder keeps the address for its whole grace period.
@@ -107,7 +107,7 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
             """;
     }
 
-    private async Task<string> AddressOfAsync(string service) =>
+    private async Task<string> GetAddressAsync(string service) =>
         (await GantryAsync("exec", $"{_stack}_{service}", "hostname", "-i")).Expect(0).Output.Trim();
 
     private Task<CommandOutcome> GantryAsync(params string[] args) =>

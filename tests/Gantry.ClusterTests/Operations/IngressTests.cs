@@ -37,7 +37,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         var folder = await FolderAsync();
 
         await shared.Process.KillAsync(Ct);
-        await HostTool.RunAsync(Ct, "kill", "-KILL", $"{ProcessOf(folder)}");
+        await HostTool.RunAsync(Ct, "kill", "-KILL", $"{GetProcess(folder)}");
         var answer = await GetAsync("/");
         await shared.Process.StartAgainAsync(Ct);
 
@@ -65,7 +65,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     {
         (await DeployAsync("v1")).Expect(0);
         await UntilAnsweredAsync("v1");
-        var limit = (await File.ReadAllLinesAsync($"/proc/{ProcessOf(await FolderAsync())}/limits", Ct)).First(l => l.StartsWith("Max open files", StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var limit = (await File.ReadAllLinesAsync($"/proc/{GetProcess(await FolderAsync())}/limits", Ct)).First(l => l.StartsWith("Max open files", StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(limit[4], limit[3]);
         var idle = Enumerable.Range(0, 10_000).Select(_ => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)).ToList();
         try
@@ -92,20 +92,20 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         (await DeployAsync("v1")).Expect(0);
         await UntilAnsweredAsync("v1");
         var folder = await FolderAsync();
-        var old = ProcessOf(folder);
+        var old = GetProcess(folder);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(shared.Process.Ingress, "/cgi-bin/held")) { Headers = { Host = $"{_stack}.test" } };
         using var held = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
 
         await shared.Process.TerminateAsync(Ct);
         await shared.Process.StartAgainAsync(Ct);
         Assert.Equal("v1", await GetAsync("/"));
-        Assert.Equal(old, ProcessOf(folder));
+        Assert.Equal(old, GetProcess(folder));
 
         // A binary with another time counts as an upgrade.
         await shared.Process.TerminateAsync(Ct);
         await HostTool.RunAsync(Ct, "touch", GantryBinary.Path);
         await shared.Process.StartAgainAsync(Ct);
-        await shared.Process.UntilAsync(_ => Task.FromResult(ProcessOf(folder) != old), Eventually.Patience, "another process answers", Ct);
+        await shared.Process.UntilAsync(_ => Task.FromResult(GetProcess(folder) != old), Eventually.Patience, "another process answers", Ct);
         Assert.Equal("v1", await GetAsync("/"));
         foreach (var container in await shared.Process.Cluster.RunningAsync(_stack, Ct))
             await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "touch", "/go");
@@ -153,7 +153,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         (await DeployAsync("v1")).Expect(0);
         await UntilAnsweredAsync("v1");
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var clients = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => AskAsync(updated.Token), Ct)).ToList();
+        var clients = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => RequestAsync(updated.Token), Ct)).ToList();
 
         (await DeployAsync("v2")).Expect(0);
         await UntilAnsweredAsync("v2");
@@ -209,15 +209,15 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
         await UntilAsync(HttpVersion.Version30, "v1 ");
         var folder = await FolderAsync();
-        var old = ProcessOf(folder);
+        var old = GetProcess(folder);
         await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
         await shared.Process.UntilAsync(_ => Task.FromResult(!Directory.Exists($"/proc/{old}")), Eventually.Patience, "the old process has ended", Ct);
         await UntilAsync(HttpVersion.Version30, "v1 ");
 
-        Task UntilAsync(Version version, string expected) => shared.Process.UntilAsync(async _ => await AskAsync(version) == expected, Eventually.Patience, $"HTTP/{version} answers {expected}", Ct);
+        Task UntilAsync(Version version, string expected) => shared.Process.UntilAsync(async _ => await RequestAsync(version) == expected, Eventually.Patience, $"HTTP/{version} answers {expected}", Ct);
 
         // A client of its own each time: one that was refused once does not try HTTP/3 again for minutes.
-        async Task<string?> AskAsync(Version version)
+        async Task<string?> RequestAsync(Version version)
         {
             using var handler = SecureClient.Trusting(authority);
             using var http = new HttpClient(handler);
@@ -245,7 +245,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await HostTool.RunAsync(Ct, "caddy", "validate", "--adapter", "caddyfile", "--config", file);
     }
 
-    private async Task<List<string>> AskAsync(CancellationToken ct)
+    private async Task<List<string>> RequestAsync(CancellationToken ct)
     {
         var answers = new List<string>();
         while (!ct.IsCancellationRequested)
@@ -282,7 +282,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
     private async Task<IngressRuntimeFolder> FolderAsync() => new($"/run/gantry/ingress/{(await shared.Process.Api.NodesAsync(Ct)).Items[0].Id}");
 
-    private static int ProcessOf(IngressRuntimeFolder folder) =>
+    private static int GetProcess(IngressRuntimeFolder folder) =>
         int.Parse(Path.GetExtension(new FileInfo(folder.Control).LinkTarget ?? "").TrimStart('.'), CultureInfo.InvariantCulture);
 
     private async Task<CommandOutcome> DeployAsync(string version, string options = "")

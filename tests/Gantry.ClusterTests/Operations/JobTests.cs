@@ -86,17 +86,17 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
     {
         (await DeployAsync(Failing)).Expect(4);
 
-        var endless = await FinishedAsync("endless");
+        var endless = await WaitForRunAsync("endless");
         Assert.Equal((JobRunState.Failed, 0), (endless.State, endless.Failed));
         Assert.Contains("deadline of 2 s", endless.Reason, StringComparison.Ordinal);
         await UntilNothingRunsAsync("endless");
 
-        var hopeless = await FinishedAsync("hopeless");
+        var hopeless = await WaitForRunAsync("hopeless");
         Assert.Equal((JobRunState.Failed, 2), (hopeless.State, hopeless.Failed));
         Assert.Contains("code 3", hopeless.Reason, StringComparison.Ordinal);
         Assert.True(hopeless.FinishedAt - hopeless.StartedAt > TimeSpan.FromSeconds(3));
 
-        var flaky = await FinishedAsync("flaky");
+        var flaky = await WaitForRunAsync("flaky");
         Assert.Equal((JobRunState.Succeeded, 2), (flaky.State, flaky.Failed));
         var starts = (await LogsAsync("flaky")).Split('\n').Select(l => double.Parse(l, CultureInfo.InvariantCulture)).ToList();
         Assert.True(starts is [var first, var second, var third] && second - first > 1 && third - second > 2, string.Join(' ', starts));
@@ -107,7 +107,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
     {
         (await DeployAsync(Several)).Expect(0);
 
-        JobRun[] runs = [await FinishedAsync("at-once"), await FinishedAsync("in-turn")];
+        JobRun[] runs = [await WaitForRunAsync("at-once"), await WaitForRunAsync("in-turn")];
         Assert.Equal([(2, 2, 0), (3, 3, 0)], runs.Select(r => (r.Wanted, r.Succeeded, r.Failed)));
     }
 
@@ -152,7 +152,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         Assert.Equal(next, Assert.Single(await JobsAsync("cron")).NextRun);
     }
 
-    private async Task<JobRun> FinishedAsync(string job) => (await Eventually.FindAsync(
+    private async Task<JobRun> WaitForRunAsync(string job) => (await Eventually.FindAsync(
         async _ => (await HistoryAsync("job", job)).SingleOrDefault(r => r.HasFinished), Eventually.Patience, () => Server.StoryAsync($"the run of {job} has finished"), Ct)).Found;
 
     private Task<TimeSpan> UntilNothingRunsAsync(string job) => Server.UntilAsync(

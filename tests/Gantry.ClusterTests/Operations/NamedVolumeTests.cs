@@ -156,7 +156,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     /// <returns>What is told of its volume; empty when it is not listed.</returns>
     private async Task<string> VolumesAsync(string stack)
     {
-        using var list = JsonDocument.Parse(await _server.Api.TextAsync("/v1/volumes", Ct));
+        using var list = JsonDocument.Parse(await _server.Api.GetTextAsync("/v1/volumes", Ct));
         return string.Concat(list.RootElement.GetProperty("items").EnumerateArray().Where(v => v.GetProperty("name").GetString() == $"{stack}_data"));
     }
 

@@ -79,7 +79,7 @@ public sealed class NodeAddTests
         Assert.Contains("error: root@10.99.0.2: could not join the cluster (exit code 1).\n", failed.Errors, StringComparison.Ordinal);
         Assert.Contains("  I cannot work today.\n", failed.Errors, StringComparison.Ordinal);
         Assert.Contains("error: root@10.99.0.2 is missing a running Docker Engine, and --no-install is set.\n", withoutEngine.Errors, StringComparison.Ordinal);
-        Assert.Contains("\"items\":[]", await cluster.Server.Api.TextAsync("/v1/join-tokens", ct), StringComparison.Ordinal);
+        Assert.Contains("\"items\":[]", await cluster.Server.Api.GetTextAsync("/v1/join-tokens", ct), StringComparison.Ordinal);
     }
 
     private static async Task<CommandOutcome> AddAsync(LabCluster cluster, SshServer ssh, CancellationToken ct, params string[] arguments)

@@ -61,7 +61,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         var container = (await Server.Cluster.RunningAsync(_stack, Ct)).Single();
         AssertUnreadable("docker inspect", await HostTool.RunAsync(Ct, "docker", "inspect", container.Id, Image("v1")));
         foreach (var path in (string[])["/v1/registries", $"/v1/stacks/{_stack}", "/v1/services", "/v1/tasks?all=true", "/v1/deployments", "/v1/events", "/v1/nodes"])
-            AssertUnreadable(path, await Server.Api.TextAsync(path, Ct));
+            AssertUnreadable(path, await Server.Api.GetTextAsync(path, Ct));
         AssertUnreadable("the log", Server.Log);
         Assert.Equal("", await HoldersOfPasswordAsync(Server.DataDirectory));
 

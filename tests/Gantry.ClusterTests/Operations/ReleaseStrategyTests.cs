@@ -57,7 +57,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         Assert.Equal("v2", await GetAsync(port, Ct));
 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var client = AskAsync(port, ended.Token);
+        var client = SendRequestsAsync(port, ended.Token);
         (await _project.DeployAsync(Version("bad2", "1m"))).Expect(4);
         await ended.CancelAsync();
         Assert.Equal(["v2"], (await client).Distinct());
@@ -158,7 +158,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     private Task<TimeSpan> UntilReplacedAsync(string old, string next) => shared.Process.UntilAsync(
         async token => await _project.RunningAsync(token) is var running && running.Contains(next) && !running.Contains(old), Eventually.Patience, $"{next} has replaced {old}", Ct);
 
-    private static async Task<List<string>> AskAsync(int port, CancellationToken ct)
+    private static async Task<List<string>> SendRequestsAsync(int port, CancellationToken ct)
     {
         var answers = new List<string>();
         while (!ct.IsCancellationRequested)

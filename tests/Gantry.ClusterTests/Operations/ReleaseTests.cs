@@ -31,7 +31,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     {
         (await DeployAsync("v1")).Expect(0);
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var clients = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => AskAsync(updated.Token), Ct)).ToList();
+        var clients = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => SendRequestsAsync(updated.Token), Ct)).ToList();
         foreach (var version in new[] { "v2", "v3", "v4" })
             (await DeployAsync(version)).Expect(0);
         await updated.CancelAsync();
@@ -107,7 +107,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
         Assert.Equal("slow v1", await slow);
     }
 
-    private async Task<List<string>> AskAsync(CancellationToken ct)
+    private async Task<List<string>> SendRequestsAsync(CancellationToken ct)
     {
         var answers = new List<string>();
         while (!ct.IsCancellationRequested)

@@ -69,7 +69,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         var person = new GantryCommand(home);
         var typing = new GantryCommand(home) { Input = password };
         (await typing.RunAsync(ct, "--host", $"unix://{_server.SocketPath}", "user", "create", user, "--role", "viewer", "--password-stdin")).Expect(0);
-        var ca = JsonSerializer.Deserialize(await _server.Api.TextAsync("/v1/ca", ct), ApiJsonContext.Default.CaItem)!;
+        var ca = JsonSerializer.Deserialize(await _server.Api.GetTextAsync("/v1/ca", ct), ApiJsonContext.Default.CaItem)!;
 
         (await typing.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", new string('0', 64))).Expect(Unreachable);
         (await new GantryCommand(home) { Input = "wrong\n" }.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", ca.Fingerprint)).Expect(Unauthorised);

@@ -62,7 +62,7 @@ public sealed class ServiceSortKeyTests(SharedServer shared) : IClassFixture<Sha
         for (var i = 0; i < 2; i++)
             Assert.NotEmpty((await RunAsync(ct, "exec", $"{stack}_web.1", "--", "timeout", "3", "wget", "-qO-", "http://web/hostname")).Expect(0).Output);
         var answer = (await RunAsync(ct, "exec", $"{stack}_web.1", "--", "nslookup", "-type=a", "web")).Output;
-        Assert.True(NodeSubnetCalculator.VirtualOf(shared.AddressPool)?.Contains(IPAddress.Parse(answer.TrimEnd().Split(' ')[^1])), answer);
+        Assert.True(NodeSubnetCalculator.GetVirtualRange(shared.AddressPool)?.Contains(IPAddress.Parse(answer.TrimEnd().Split(' ')[^1])), answer);
         (await RunAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
     }
 

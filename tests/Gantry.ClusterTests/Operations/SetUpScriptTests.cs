@@ -73,7 +73,7 @@ public sealed class SetUpScriptTests : IDisposable
         var here = _folder.FullName;
         await File.WriteAllTextAsync($"{here}/input", input, Ct);
         await File.WriteAllTextAsync(
-            $"{here}/all.sh", $"set -e\n{before}\nexport HERE={here} PATH={here}/bin:$PATH\n{script.CommandLine(arguments, throughSudo: false)} <{here}/input\n{then}\n", Ct);
+            $"{here}/all.sh", $"set -e\n{before}\nexport HERE={here} PATH={here}/bin:$PATH\n{script.BuildCommandLine(arguments, throughSudo: false)} <{here}/input\n{then}\n", Ct);
         var (exitCode, output, errors) = await HostTool.TryRunAsync(Ct, "unshare", "--mount", "sh", $"{here}/all.sh");
         Assert.True(exitCode == 0, errors);
         return output;

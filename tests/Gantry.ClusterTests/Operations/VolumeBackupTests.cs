@@ -130,7 +130,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
             (await StoreAsync("volume", "restore", _volume, Object, "--yes")).Expect(0);
             Assert.Equal(before, await ShellAsync("md5sum /data/*"));
 
-            await using (var file = File.OpenWrite(storage.FileOf("of today/data.tar")))
+            await using (var file = File.OpenWrite(storage.GetFile("of today/data.tar")))
             {
                 file.Position = 1_000_000;
                 await file.WriteAsync("damage"u8.ToArray(), Ct);

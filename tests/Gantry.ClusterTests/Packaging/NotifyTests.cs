@@ -19,12 +19,12 @@ public sealed class NotifyTests(LocalEngine engine) : IDisposable
         var place = new ServerPlace(engine.Engine, engine.Address.SocketPath) { NotifySocket = path };
 
         await using var server = await ServerProcess.StartAsync(place, ct);
-        Assert.Equal("READY=1", await HeardAsync(socket, ct));
+        Assert.Equal("READY=1", await ReceiveAsync(socket, ct));
         Assert.NotNull(await server.TrySystemAsync(ct));
         Assert.Equal(0, socket.Available);
 
         var (exitCode, _) = await server.TerminateAsync(ct);
-        Assert.Equal("STOPPING=1", await HeardAsync(socket, ct));
+        Assert.Equal("STOPPING=1", await ReceiveAsync(socket, ct));
         Assert.Equal(0, exitCode);
     }
 
@@ -39,10 +39,10 @@ public sealed class NotifyTests(LocalEngine engine) : IDisposable
         worker.NotifySocket = path;
 
         worker.StartAgain();
-        Assert.Equal("READY=1", await HeardAsync(socket, ct));
+        Assert.Equal("READY=1", await ReceiveAsync(socket, ct));
 
         var (exitCode, _) = await worker.TerminateAsync(ct);
-        Assert.Equal("STOPPING=1", await HeardAsync(socket, ct));
+        Assert.Equal("STOPPING=1", await ReceiveAsync(socket, ct));
         Assert.Equal(0, exitCode);
     }
 
@@ -56,7 +56,7 @@ public sealed class NotifyTests(LocalEngine engine) : IDisposable
         return socket;
     }
 
-    private static async Task<string> HeardAsync(Socket socket, CancellationToken ct)
+    private static async Task<string> ReceiveAsync(Socket socket, CancellationToken ct)
     {
         var datagram = new byte[256];
         var length = await socket.ReceiveAsync(datagram, ct).AsTask().WaitAsync(Eventually.Patience, TimeProvider.System, ct);

@@ -27,10 +27,10 @@ internal static class ClusterCalls
         {
             var answer = await server.Api.DeployAsync(stack, compose, ct);
             Assert.NotNull(answer.DeploymentId);
-            return await server.EndOfAsync(answer.DeploymentId.Value, Eventually.Patience, ct);
+            return await server.WaitForDeploymentAsync(answer.DeploymentId.Value, Eventually.Patience, ct);
         }
 
-        public async Task<Deployment> EndOfAsync(DeploymentId id, TimeSpan within, CancellationToken ct)
+        public async Task<Deployment> WaitForDeploymentAsync(DeploymentId id, TimeSpan within, CancellationToken ct)
         {
             var (ended, _) = await Eventually.FindAsync(
                 async token => await server.Api.DeploymentAsync(id, token) is { State: not DeploymentState.Running } deployment ? deployment : null,

@@ -11,7 +11,7 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>Lists a cluster's objects by querying the engine directly, never the server.</summary>
 internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
 {
-    private EngineObjectFilter Ours { get; } = EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={clusterId}");
+    private EngineObjectFilter Ours { get; } = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}");
 
     public async Task<IReadOnlyList<ClusterContainer>> ContainersAsync(CancellationToken ct) =>
         [.. (await engine.Containers.ListAsync(Ours, all: true, ct)).Select(ClusterContainer.From)];

@@ -103,9 +103,9 @@ internal sealed class DeployStream(ServerApi api)
             _working.Add(tag);
         try
         {
-            var answer = tag is null ? await api.TryRemoveAsync(stack, ct) : await api.TryDeployAsync(stack, ComposeOf(tag), ct);
+            var answer = tag is null ? await api.TryRemoveAsync(stack, ct) : await api.TryDeployAsync(stack, BuildCompose(tag), ct);
             _words.Add(string.Create(CultureInfo.InvariantCulture, $"{stack} {tag ?? "removed"}: {(int)answer.Status}"));
-            Assert.True(answer.IsAccepted || answer.Status == System.Net.HttpStatusCode.NotFound, $"{stack} {tag}: {ServerApi.Words(answer.Problem)}");
+            Assert.True(answer.IsAccepted || answer.Status == System.Net.HttpStatusCode.NotFound, $"{stack} {tag}: {ServerApi.Describe(answer.Problem)}");
             if (answer.IsAccepted)
                 Acknowledged++;
             return new Claim(tag, null) { Deployment = answer.Change?.DeploymentId };
@@ -118,7 +118,7 @@ internal sealed class DeployStream(ServerApi api)
         }
     }
 
-    private static string ComposeOf(string tag)
+    private static string BuildCompose(string tag)
     {
         var compose = Composes.Sleeper(replicas: 2, tag);
         return IsBroken(tag) ? compose.Replace("3600", "no-number", StringComparison.Ordinal) : compose;

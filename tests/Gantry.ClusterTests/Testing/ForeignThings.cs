@@ -37,7 +37,7 @@ internal sealed class ForeignThings : IAsyncDisposable
     }
 
     /// <returns>A line for each; another one as soon as it was restarted, made anew or removed.</returns>
-    public async Task<IReadOnlyList<string>> SeenAsync(CancellationToken ct)
+    public async Task<IReadOnlyList<string>> ListAsync(CancellationToken ct)
     {
         var engine = _scope.Engine;
         List<string> seen = [];
@@ -49,7 +49,7 @@ internal sealed class ForeignThings : IAsyncDisposable
     }
 
     /// <returns>The same of an engine that died meanwhile: what is there, running or not.</returns>
-    public async Task<IReadOnlyList<string>> PresentAsync(CancellationToken ct) => [.. (await SeenAsync(ct)).Select(line => line.Split(" started at ")[0])];
+    public async Task<IReadOnlyList<string>> PresentAsync(CancellationToken ct) => [.. (await ListAsync(ct)).Select(line => line.Split(" started at ")[0])];
 
     public ValueTask DisposeAsync() => _scope.DisposeAsync();
 }

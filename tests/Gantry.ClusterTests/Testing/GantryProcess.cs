@@ -37,7 +37,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
         {
             if (_process is not { HasExited: false } process)
                 return "has exited";
-            var threads = Directory.GetDirectories($"/proc/{process.Id}/task").Select(thread => (State: StateOf(thread), Kernel: File.ReadAllText(Path.Combine(thread, "wchan"))));
+            var threads = Directory.GetDirectories($"/proc/{process.Id}/task").Select(thread => (State: GetState(thread), Kernel: File.ReadAllText(Path.Combine(thread, "wchan"))));
             return string.Join(", ", threads.CountBy(t => t).Select(c => $"{c.Value} {c.Key.State} {c.Key.Kernel}"));
         }
     }
@@ -107,7 +107,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
     private async Task SignalAsync(string signal, CancellationToken ct) =>
         await HostTool.RunAsync(ct, "kill", $"-{signal}", Started.Id.ToString(CultureInfo.InvariantCulture));
 
-    private static string StateOf(string thread) => File.ReadLines(Path.Combine(thread, "status")).First(l => l.StartsWith("State:", StringComparison.Ordinal))["State:".Length..].Trim();
+    private static string GetState(string thread) => File.ReadLines(Path.Combine(thread, "status")).First(l => l.StartsWith("State:", StringComparison.Ordinal))["State:".Length..].Trim();
 
     private void Remember(string? line)
     {

@@ -17,13 +17,13 @@ internal sealed class HeldNamespace : IDisposable
     public string Id { get; }
 
     /// <returns>Null when the process is gone, or still lives where the tests do.</returns>
-    public static HeldNamespace? OfMounts(int pid)
+    public static HeldNamespace? FromMounts(int pid)
     {
         try
         {
             var file = File.OpenHandle($"/proc/{pid}/ns/mnt", share: FileShare.ReadWrite);
             var id = new FileInfo($"/proc/self/fd/{file.DangerousGetHandle()}").LinkTarget;
-            if (id is not null && id != HostProcesses.NamespaceOf("mnt", Environment.ProcessId))
+            if (id is not null && id != HostProcesses.GetNamespace("mnt", Environment.ProcessId))
                 return new HeldNamespace(file, id);
             file.Dispose();
             return null;

@@ -19,10 +19,10 @@ internal static class HostProcesses
     /// <param name="id">As the link has it; null: nobody is meant.</param>
     /// <returns>Never a process of the namespace that the tests themselves live in.</returns>
     public static IReadOnlyList<int> InNamespace(string kind, string? id) =>
-        id is null || id == NamespaceOf(kind, Environment.ProcessId) ? [] : [.. All().Where(pid => NamespaceOf(kind, pid) == id)];
+        id is null || id == GetNamespace(kind, Environment.ProcessId) ? [] : [.. All().Where(pid => GetNamespace(kind, pid) == id)];
 
     /// <returns>Null when it is gone.</returns>
-    public static string? NamespaceOf(string kind, int pid)
+    public static string? GetNamespace(string kind, int pid)
     {
         try
         {

@@ -59,7 +59,7 @@ internal sealed class OwnEngine : IAsyncDisposable
             // Asked late: a dockerd that has just begun is still where the tests are.
             int[] dockerd = _process is { HasExited: false } process ? [process.Id] : [];
             if (dockerd is [var pid])
-                _mounts ??= HeldNamespace.OfMounts(pid);
+                _mounts ??= HeldNamespace.FromMounts(pid);
             return [.. dockerd, .. HostProcesses.InNamespace("mnt", _mounts?.Id).Except(dockerd), .. HostProcesses.Under(Host.Name).Select(p => p.Pid)];
         }
     }
@@ -111,7 +111,7 @@ internal sealed class OwnEngine : IAsyncDisposable
             ?? throw new InvalidOperationException("dockerd did not start.");
         await Eventually.HoldsAsync(AnswersAsync, Patience, () => File.ReadAllTextAsync(LogPath, ct), ct);
         if (_host is not null)
-            _mounts = HeldNamespace.OfMounts(_process.Id);
+            _mounts = HeldNamespace.FromMounts(_process.Id);
     }
 
     /// <summary>As <c>systemctl stop docker</c>: its containers end with it.</summary>

@@ -84,7 +84,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     public IEnumerable<string> CommandProblems =>
         from command in Commands.Keys
         let words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..]
-        let environment = CliEnvironment.OfProcess()
+        let environment = CliEnvironment.FromProcess()
         from error in CommandTree.Create(environment, MachineCommands.AddTo, new CompletionNameProvider()).Parse(words).Errors
         select $"{command}: {error.Message}";
 

@@ -49,7 +49,7 @@ internal sealed class PortCaller : IAsyncDisposable
         try
         {
             while (await timer.WaitForNextTickAsync(ct))
-                await AskAsync(page, ct);
+                await RequestAsync(page, ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -57,7 +57,7 @@ internal sealed class PortCaller : IAsyncDisposable
         }
     }
 
-    private async Task AskAsync(Uri page, CancellationToken ct)
+    private async Task RequestAsync(Uri page, CancellationToken ct)
     {
         try
         {

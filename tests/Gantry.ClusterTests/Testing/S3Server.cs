@@ -42,7 +42,7 @@ internal sealed class S3Server : IDisposable
         return server;
     }
 
-    public string FileOf(string key) => Path.Combine(_folder.FullName, Bucket, key);
+    public string GetFile(string key) => Path.Combine(_folder.FullName, Bucket, key);
 
     public void Dispose()
     {

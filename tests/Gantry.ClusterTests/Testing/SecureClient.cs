@@ -21,7 +21,7 @@ internal static class SecureClient
 
     /// <param name="authority">PEM of the only CA that it trusts.</param>
     public static SocketsHttpHandler Trusting(string authority) =>
-        new() { UseProxy = false, SslOptions = { CertificateChainPolicy = ClusterCertificateValidator.PolicyOf([X509Certificate2.CreateFromPem(authority)]) } };
+        new() { UseProxy = false, SslOptions = { CertificateChainPolicy = ClusterCertificateValidator.CreatePolicy([X509Certificate2.CreateFromPem(authority)]) } };
 
     /// <param name="authority">As for <see cref="Trusting"/>.</param>
     /// <returns>The body, or why there is none.</returns>

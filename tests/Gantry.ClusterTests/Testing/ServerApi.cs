@@ -79,7 +79,7 @@ internal sealed class ServerApi(string socketPath) : IDisposable
     public async Task<StackChangeResponse> DeployAsync(string stack, string compose, CancellationToken ct)
     {
         var answer = await TryDeployAsync(stack, compose, ct);
-        return answer.Change ?? throw new InvalidOperationException($"Stack {stack} was refused: {Words(answer.Problem)}");
+        return answer.Change ?? throw new InvalidOperationException($"Stack {stack} was refused: {Describe(answer.Problem)}");
     }
 
     public async Task<EntityTagHeaderValue> TagAsync(string stack, CancellationToken ct)
@@ -99,15 +99,15 @@ internal sealed class ServerApi(string socketPath) : IDisposable
                 Content = JsonContent.Create(new ScaleRequest(replicas), ApiJsonContext.Default.ScaleRequest),
             },
             ct);
-        Assert.True(answer.IsAccepted, Words(answer.Problem));
+        Assert.True(answer.IsAccepted, Describe(answer.Problem));
     }
 
     /// <returns>The answer as it came.</returns>
-    public Task<string> TextAsync(string path, CancellationToken ct) => _http.GetStringAsync(new Uri(path, UriKind.Relative), ct);
+    public Task<string> GetTextAsync(string path, CancellationToken ct) => _http.GetStringAsync(new Uri(path, UriKind.Relative), ct);
 
     public void Dispose() => _http.Dispose();
 
-    public static string Words(ApiProblem? problem) =>
+    public static string Describe(ApiProblem? problem) =>
         problem is null ? "no problem" : $"{problem.Status} {problem.Code}: {problem.Detail} {string.Join(" ", problem.Problems ?? [])}";
 
     private async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct)

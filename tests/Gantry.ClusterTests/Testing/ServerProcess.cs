@@ -142,7 +142,7 @@ internal sealed class ServerProcess : IAsyncDisposable
             if (_cluster is not null && _place.Host is null)
                 await _cluster.RemoveAllAsync(_place.EngineGoesToo, deadline.Token);
             if (Path.Combine(DataDirectory, "node.id") is var id && File.Exists(id) && RandomId.TryParse((await File.ReadAllTextAsync(id, deadline.Token)).Trim(), out var node))
-                TaskSecretFiles.RemoveFolder(TaskSecretFiles.FolderOf(new NodeId(node)));
+                TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(new NodeId(node)));
         }
         finally
         {

@@ -12,7 +12,7 @@ internal sealed class Client(ServerProcess server, string home)
 
     public async Task<Said> OnPipesAsync(string line, CancellationToken ct)
     {
-        var start = StartOf("/bin/sh", "-c", line);
+        var start = CreateStartInfo("/bin/sh", "-c", line);
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
@@ -26,16 +26,16 @@ internal sealed class Client(ServerProcess server, string home)
 
     public async Task<Said> OnTerminalAsync(string line, CancellationToken ct)
     {
-        using var process = await TerminalProcess.StartAsync(StartOf("/bin/sh", "-c", line), ct);
+        using var process = await TerminalProcess.StartAsync(CreateStartInfo("/bin/sh", "-c", line), ct);
         var exitCode = await process.ExitAsync(ct);
-        return new Said(exitCode, Screen.Of(process.Printed), "");
+        return new Said(exitCode, Screen.Render(process.Printed), "");
     }
 
     /// <summary><c>gantry</c> itself on a terminal, to be typed to.</summary>
     public Task<TerminalProcess> AtTerminalAsync(CancellationToken ct, params string[] arguments) =>
-        TerminalProcess.StartAsync(StartOf(GantryBinary.Path, arguments), ct);
+        TerminalProcess.StartAsync(CreateStartInfo(GantryBinary.Path, arguments), ct);
 
-    private ProcessStartInfo StartOf(string program, params string[] arguments)
+    private ProcessStartInfo CreateStartInfo(string program, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = home };
         foreach (var name in start.Environment.Keys.Where(IsOfGantryOrTaste).ToList())

@@ -36,7 +36,7 @@ internal sealed partial class PseudoTerminal : IDisposable
     public static async Task<PseudoTerminal> OpenAsync(int rows, int columns, CancellationToken ct)
     {
         var master = File.OpenHandle("/dev/ptmx", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        var terminal = new PseudoTerminal(master, PathOf(master));
+        var terminal = new PseudoTerminal(master, GetPath(master));
         await terminal.ResizeAsync(rows, columns, ct);
         return terminal;
     }
@@ -77,7 +77,7 @@ internal sealed partial class PseudoTerminal : IDisposable
 
     private Task<string> SttyAsync(CancellationToken ct, params string[] settings) => HostTool.RunAsync(ct, ["stty", "-F", Path, .. settings]);
 
-    private static string PathOf(SafeFileHandle master)
+    private static string GetPath(SafeFileHandle master)
     {
         var name = new byte[LongestName];
         if (Unlock(master) != 0 || NameOf(master, name, LongestName) != 0)

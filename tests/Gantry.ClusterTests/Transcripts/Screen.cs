@@ -16,7 +16,7 @@ internal sealed partial class Screen
     private int _row;
     private int _column;
 
-    public static string Of(string printed)
+    public static string Render(string printed)
     {
         var screen = new Screen();
         for (var at = 0; at < printed.Length;)
@@ -28,7 +28,7 @@ internal sealed partial class Screen
 
     public static string WithoutColours(string seen) => ShownColour().Replace(seen, "");
 
-    public override string ToString() => string.Join('\n', _lines.Select(TextOf)).TrimEnd('\n');
+    public override string ToString() => string.Join('\n', _lines.Select(Format)).TrimEnd('\n');
 
     private int Take(string printed, int at)
     {
@@ -109,7 +109,7 @@ internal sealed partial class Screen
             line.RemoveRange(from, line.Count - from);
     }
 
-    private static string TextOf(List<Cell> line)
+    private static string Format(List<Cell> line)
     {
         var text = new StringBuilder();
         var colour = Plain;

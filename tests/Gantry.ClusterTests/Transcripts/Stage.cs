@@ -59,8 +59,8 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
     {
         var said = hasTerminal ? await client.OnTerminalAsync(line, ct) : await client.OnPipesAsync(line, ct);
         foreach (var list in ListsWithIds)
-            steady.KnowIds(QuotedId().Matches(await server.Api.TextAsync($"/v1/{list}", ct)).Select(m => m.Groups[1].Value));
-        return said with { Out = steady.Of(said.Out), Error = steady.Of(said.Error) };
+            steady.KnowIds(QuotedId().Matches(await server.Api.GetTextAsync($"/v1/{list}", ct)).Select(m => m.Groups[1].Value));
+        return said with { Out = steady.Normalize(said.Out), Error = steady.Normalize(said.Error) };
     }
 
     private async Task NameWhatVariesAsync(SteadyText steady, Client client, CancellationToken ct)

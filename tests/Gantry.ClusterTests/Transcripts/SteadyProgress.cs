@@ -8,7 +8,7 @@ namespace Gantry.ClusterTests.Transcripts;
 /// </summary>
 internal static partial class SteadyProgress
 {
-    public static IReadOnlyList<string> Of(string printed)
+    public static IReadOnlyList<string> Normalize(string printed)
     {
         var lines = new List<string>();
         var progress = new List<Match>();

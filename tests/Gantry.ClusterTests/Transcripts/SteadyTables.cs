@@ -10,7 +10,7 @@ internal static partial class SteadyTables
 {
     private const string Gap = "   ";
 
-    public static IEnumerable<string> Of(IReadOnlyList<string> lines, Func<string, string> steady)
+    public static IEnumerable<string> Normalize(IReadOnlyList<string> lines, Func<string, string> steady)
     {
         for (var i = 0; i < lines.Count; i++)
         {
@@ -24,7 +24,7 @@ internal static partial class SteadyTables
             var rows = new List<string[]> { Cells(lines[i], starts) };
             while (i + 1 < lines.Count && IsRow(lines[i + 1], starts))
                 rows.Add([.. Cells(lines[++i], starts).Select(steady)]);
-            foreach (var row in Padded(rows))
+            foreach (var row in PadColumns(rows))
                 yield return row;
         }
     }
@@ -35,7 +35,7 @@ internal static partial class SteadyTables
     private static string[] Cells(string line, int[] starts) =>
         [.. starts.Select((start, i) => line.Length <= start ? "" : line[start..(i + 1 < starts.Length ? Math.Min(starts[i + 1], line.Length) : line.Length)].TrimEnd())];
 
-    private static IEnumerable<string> Padded(List<string[]> rows)
+    private static IEnumerable<string> PadColumns(List<string[]> rows)
     {
         var widths = Enumerable.Range(0, rows[0].Length).Select(i => rows.Max(r => r[i].Length)).ToList();
         return rows.Select(row => string.Join(Gap, row.Select((cell, i) => cell.PadRight(widths[i]))).TrimEnd());

@@ -24,7 +24,7 @@ internal sealed partial class SteadyText
             _ids.Add(id[..ShownIdLength]);
     }
 
-    public string Of(string printed) => string.Join('\n', SteadyTables.Of(SteadyProgress.Of(Recent().Replace(Addresses().Replace(printed, "${before}[\"192.0.2.1\"]"), "${before}…")), Line).Select(line => line.TrimEnd()));
+    public string Normalize(string printed) => string.Join('\n', SteadyTables.Normalize(SteadyProgress.Normalize(Recent().Replace(Addresses().Replace(printed, "${before}[\"192.0.2.1\"]"), "${before}…")), Line).Select(line => line.TrimEnd()));
 
     private string Line(string line)
     {
@@ -63,7 +63,7 @@ internal sealed partial class SteadyText
             return text;
         if (!_steadyIds.TryGetValue(shown, out var steady))
         {
-            steady = IdOf(_steadyIds.Count + 1);
+            steady = GetId(_steadyIds.Count + 1);
             _steadyIds.Add(shown, steady);
         }
 
@@ -71,7 +71,7 @@ internal sealed partial class SteadyText
     }
 
     /// <summary>The n-th id of a story, as any other looks.</summary>
-    private static string IdOf(int number)
+    private static string GetId(int number)
     {
         var bits = (ulong)number * 0x9E3779B97F4A7C15;
         return string.Create(16, bits, static (letters, bits) =>

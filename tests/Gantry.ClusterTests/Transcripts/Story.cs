@@ -20,7 +20,7 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
         var body = new List<string>();
         foreach (var line in text.TrimEnd('\n').Split('\n'))
         {
-            if (StepOf(line) is { } step)
+            if (ParseStep(line) is { } step)
             {
                 Close();
                 steps.Add(step);
@@ -109,7 +109,7 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
             told.Append(line.Length == 0 ? "" : Indent + line).Append('\n');
     }
 
-    private static StoryStep? StepOf(string line) => line.Split(' ', 2) switch
+    private static StoryStep? ParseStep(string line) => line.Split(' ', 2) switch
     {
         ["$", var command] => new StoryStep(StoryStepKind.Command, command, line),
         ["#", var remark] => new StoryStep(StoryStepKind.Remark, remark, line),

@@ -126,7 +126,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
         await deploy.TypeAsync(CtrlC, Ct);
 
         Assert.Equal(ExitCode.Interrupted, await deploy.ExitAsync(Ct));
-        Assert.Contains("The deployment continues. Follow it with: gantry deployment watch ", Screen.Of(deploy.Printed), StringComparison.Ordinal);
+        Assert.Contains("The deployment continues. Follow it with: gantry deployment watch ", Screen.Render(deploy.Printed), StringComparison.Ordinal);
         var left = await Server.Api.StacksAsync(Ct);
         var id = Assert.Single(left.Items, s => s.Name == stack).DeploymentId;
         Assert.Equal(DeploymentState.Running, (await Server.Api.DeploymentAsync(DeploymentId.Parse(id!), Ct)).State);
@@ -146,7 +146,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
         await refused.TypeAsync("n\n", Ct);
 
         Assert.Equal(ExitCode.Error, await refused.ExitAsync(Ct));
-        Assert.Contains("-/+", Screen.Of(refused.Printed), StringComparison.Ordinal);
+        Assert.Contains("-/+", Screen.Render(refused.Printed), StringComparison.Ordinal);
 
         using var agreed = await Client.AtTerminalAsync(Ct, "deploy", "-f", file, stack);
         await agreed.UntilPrintedAsync("[y/N]", Ct);

@@ -61,7 +61,7 @@ public sealed class VolumeCluster : IAsyncLifetime
         GetMachine(node).Engine.DockerAsync(Ct, "run", "--rm", "--network", "none", "-v", $"{volume}:/d", "busybox:1.36", "sh", "-c", script);
 
     internal async Task<VolumeItem> InspectAsync(string volume) =>
-        JsonSerializer.Deserialize(await Cluster.Server.Api.TextAsync($"/v1/volumes/{volume}", Ct), ApiJsonContext.Default.VolumeItem)!;
+        JsonSerializer.Deserialize(await Cluster.Server.Api.GetTextAsync($"/v1/volumes/{volume}", Ct), ApiJsonContext.Default.VolumeItem)!;
 
     /// <summary>Waits until one task of the stack runs, by the store and by the kernel, and has written its start.</summary>
     internal async Task<(string Node, ClusterContainer Container)> WaitForTaskAsync(string stack, ClusterContainer? otherThan = null)

@@ -93,7 +93,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
     private Task WaitUntilConnectedAsync() => lab.WaitAsync(
         async () => await lab.Cluster.NodesAsync(Ct) is not null
             && (await lab.Cluster.Server.Api.NodesAsync(Ct)).Items.All(n => n is { State: Model.Nodes.NodeState.Ready, Problem: null })
-            && (await lab.Cluster.Server.Api.TextAsync("/v1/volume-uses", Ct)).Contains("\"missing\":[]", StringComparison.Ordinal),
+            && (await lab.Cluster.Server.Api.GetTextAsync("/v1/volume-uses", Ct)).Contains("\"missing\":[]", StringComparison.Ordinal),
         "all workers are connected");
 
     private async Task AssertCompleteAsync(string stack, string node, string checksum)

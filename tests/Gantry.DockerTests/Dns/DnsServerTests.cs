@@ -39,7 +39,7 @@ public sealed class DnsServerTests : IAsyncDisposable
         await HostTool.RunAsync(Ct, "docker", "network", "connect", blog, both);
         _server.Names = new NameTable(
             [Network("shop_default", _shop, "shop", "web", web), Network("blog_default", _blog, "blog", "cache", cache)],
-            [new DnsClientContainer([await NetworkLab.AddressOfAsync(both, shop, Ct), await NetworkLab.AddressOfAsync(both, blog, Ct)], ["shop_default", "blog_default"])]);
+            [new DnsClientContainer([await NetworkLab.GetAddressAsync(both, shop, Ct), await NetworkLab.GetAddressAsync(both, blog, Ct)], ["shop_default", "blog_default"])]);
 
         foreach (var name in (string[])["web", "WEB", "w3", "tasks.web", "web.1", "shop_web"])
             Assert.StartsWith("web-1 ", await GetAsync("web-1", name), StringComparison.Ordinal);

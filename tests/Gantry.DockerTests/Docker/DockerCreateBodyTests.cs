@@ -87,7 +87,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
 
         Assert.Equal(
             "77\n/bin\nbox\n321\nblue\n99\n8\n1\ntouch: /x: Read-only file system\n3\ndocker-init\n",
-            await local.Engine.Containers.LogsAsync(id, new ContainerLogQuery(), Ct).TextAsync(Ct));
+            await local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(), Ct).ReadTextAsync(Ct));
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
             HostConfig = new HostConfig { Memory = 64 << 20 },
         };
         var id = await _scope.RunAsync("usage", body, Ct);
-        await local.Engine.Containers.LogsAsync(id, new ContainerLogQuery(Follow: true), Ct).UntilAsync("ready", Ct);
+        await local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), Ct).UntilAsync("ready", Ct);
         var pid = (await local.Engine.Containers.InspectAsync(id, Ct)).State.Pid;
 
         var usage = new ContainerUsageReader("/proc").Read(pid, id) ?? default;
@@ -125,7 +125,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
         var id = await _scope.RunAsync("oom", body, Ct);
 
         await local.Engine.Containers.WaitAsync(id, Ct);
-        var seen = await Events.UntilAsync(local.Engine.EventsAsync(_scope.Ours.And("type", "container"), since, Ct), "die", Ct);
+        var seen = await Events.UntilAsync(local.Engine.WatchEventsAsync(_scope.Ours.With("type", "container"), since, Ct), "die", Ct);
 
         var state = (await local.Engine.Containers.InspectAsync(id, Ct)).State;
         Assert.Equal((true, 137), (state.OomKilled, state.ExitCode));

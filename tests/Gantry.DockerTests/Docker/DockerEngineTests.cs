@@ -13,8 +13,8 @@ public sealed class DockerEngineTests(LocalEngine local) : IAsyncDisposable
     public async Task Ping_version_and_info_agree()
     {
         var spoken = await local.Engine.PingAsync(Ct);
-        var version = await local.Engine.VersionAsync(Ct);
-        var info = await local.Engine.InfoAsync(Ct);
+        var version = await local.Engine.GetVersionAsync(Ct);
+        var info = await local.Engine.GetInfoAsync(Ct);
 
         Assert.True(spoken >= EngineApiVersion.Oldest && spoken <= EngineApiVersion.Newest, spoken.ToString());
         Assert.True(spoken <= EngineApiVersion.Parse(version.ApiVersion));
@@ -34,7 +34,7 @@ public sealed class DockerEngineTests(LocalEngine local) : IAsyncDisposable
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var streams = Enumerable.Range(0, 150)
             .Select(i => i % 2 == 0
-                ? local.Engine.Containers.LogsAsync(id, new ContainerLogQuery(Follow: true), end.Token).TextAsync(end.Token)
+                ? local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), end.Token).ReadTextAsync(end.Token)
                 : local.Engine.Containers.WaitAsync(id, end.Token) as Task)
             .ToList();
 

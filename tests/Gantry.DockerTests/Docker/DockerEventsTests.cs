@@ -71,7 +71,7 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
     private async Task<int> CountAsync(CancellationToken ct)
     {
         var count = 0;
-        await foreach (var _ in local.Engine.EventsAsync(_scope.Ours, since: null, ct))
+        await foreach (var _ in local.Engine.WatchEventsAsync(_scope.Ours, since: null, ct))
             count++;
         return count;
     }
@@ -79,7 +79,7 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
     private async Task<List<EngineEvent>> ReadUntilAsync(EngineTimestamp since, Predicate<EngineEvent> last)
     {
         var seen = new List<EngineEvent>();
-        await foreach (var happened in local.Engine.EventsAsync(_scope.Ours.And("type", "container"), since, Ct))
+        await foreach (var happened in local.Engine.WatchEventsAsync(_scope.Ours.With("type", "container"), since, Ct))
         {
             seen.Add(happened);
             if (last(happened))

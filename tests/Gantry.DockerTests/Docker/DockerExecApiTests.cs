@@ -24,7 +24,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
             await session.WriteAsync(piece, Ct);
         session.CloseInput();
 
-        Assert.Equal("1048576\n", await session.OutputAsync(Ct).TextAsync(Ct));
+        Assert.Equal("1048576\n", await session.ReadOutputAsync(Ct).ReadTextAsync(Ct));
         Assert.Equal(7, (await Execs.InspectAsync(exec, Ct)).ExitCode);
     }
 
@@ -37,7 +37,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
         session.CloseInput();
         session.CloseInput();
 
-        var text = await session.OutputAsync(Ct).TextAsync(Ct);
+        var text = await session.ReadOutputAsync(Ct).ReadTextAsync(Ct);
         Assert.Contains("after\n", text);
         Assert.Contains("bad\n", text);
     }
@@ -50,11 +50,11 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
 
         await Execs.ResizeAsync(exec, columns: 99, rows: 33, Ct);
         await session.WriteAsync("\n"u8.ToArray(), Ct);
-        await session.OutputAsync(Ct).UntilAsync("33 99", Ct);
+        await session.ReadOutputAsync(Ct).UntilAsync("33 99", Ct);
         await Execs.ResizeAsync(exec, columns: 120, rows: 40, Ct);
         await session.WriteAsync("\n"u8.ToArray(), Ct);
 
-        Assert.Contains("40 120", await session.OutputAsync(Ct).TextAsync(Ct));
+        Assert.Contains("40 120", await session.ReadOutputAsync(Ct).ReadTextAsync(Ct));
         Assert.Equal(5, (await Execs.InspectAsync(exec, Ct)).ExitCode);
     }
 
@@ -63,11 +63,11 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     {
         var exec = await CreateAsync("trap 'echo caught; exit 130' INT; echo ready; while true; do sleep 0.1; done", input: true, tty: true);
         await using var session = await Execs.StartAsync(exec, tty: true, Ct);
-        await session.OutputAsync(Ct).UntilAsync("ready", Ct);
+        await session.ReadOutputAsync(Ct).UntilAsync("ready", Ct);
 
         await session.WriteAsync("\u0003"u8.ToArray(), Ct);
 
-        Assert.Contains("caught", await session.OutputAsync(Ct).TextAsync(Ct));
+        Assert.Contains("caught", await session.ReadOutputAsync(Ct).ReadTextAsync(Ct));
         Assert.Equal(130, (await Execs.InspectAsync(exec, Ct)).ExitCode);
     }
 
@@ -77,7 +77,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
         var exec = await CreateAsync("kill -9 $$");
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
 
-        await session.OutputAsync(Ct).TextAsync(Ct);
+        await session.ReadOutputAsync(Ct).ReadTextAsync(Ct);
 
         Assert.Equal(137, (await Execs.InspectAsync(exec, Ct)).ExitCode);
     }
@@ -90,7 +90,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
             id, new CreateExecRequest(["sh", "-c", "id -u; pwd; echo $COLOR"]) { Env = ["COLOR=blue"], User = "77", WorkingDir = "/bin" }, Ct);
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
 
-        Assert.Equal("77\n/bin\nblue\n", await session.OutputAsync(Ct).TextAsync(Ct));
+        Assert.Equal("77\n/bin\nblue\n", await session.ReadOutputAsync(Ct).ReadTextAsync(Ct));
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     {
         var exec = await CreateAsync("echo ready; sleep 600");
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
-        await session.OutputAsync(Ct).UntilAsync("ready", Ct);
+        await session.ReadOutputAsync(Ct).UntilAsync("ready", Ct);
 
         var details = await Execs.InspectAsync(exec, Ct);
 
@@ -113,7 +113,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
         var exec = await Execs.CreateAsync(id, new CreateExecRequest(["/no/such/program"]), Ct);
 
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
-        var text = await session.OutputAsync(Ct).TextAsync(Ct);
+        var text = await session.ReadOutputAsync(Ct).ReadTextAsync(Ct);
 
         Assert.Contains("no such file or directory", text);
         // Engines before 28.0 overwrite the 127. Users never see that: ExecStream goes by the text.
@@ -127,7 +127,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
         var exec = await CreateAsync("sleep 600");
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var reading = session.OutputAsync(giveUp.Token).TextAsync(giveUp.Token);
+        var reading = session.ReadOutputAsync(giveUp.Token).ReadTextAsync(giveUp.Token);
 
         await giveUp.CancelAsync();
 
@@ -151,7 +151,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
         {
             await session.WriteAsync(Encoding.UTF8.GetBytes("hi\n"), Ct);
             session.CloseInput();
-            Assert.Equal("hi\n", await session.OutputAsync(Ct).TextAsync(Ct));
+            Assert.Equal("hi\n", await session.ReadOutputAsync(Ct).ReadTextAsync(Ct));
             await session.DisposeAsync();
         }
     }

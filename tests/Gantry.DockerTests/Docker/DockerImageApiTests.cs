@@ -26,7 +26,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
             var id = await _scope.RunAsync("run", _scope.Shell("") with { Image = $"{repository}:v1", Cmd = null }, Ct);
             await local.Engine.Containers.WaitAsync(id, Ct);
 
-            Assert.Equal("hello\n", await local.Engine.Containers.LogsAsync(id, new ContainerLogQuery(), Ct).TextAsync(Ct));
+            Assert.Equal("hello\n", await local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(), Ct).ReadTextAsync(Ct));
             Assert.Equal([$"{repository}:v1"], image.RepoTags);
             Assert.Equal(local.HasContainerdStore ? [$"{repository}@{image.Id}"] : [], image.RepoDigests);
             Assert.Contains("COLOR=blue", image.Config?.Env ?? []);
@@ -81,11 +81,11 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
         var repository = _scope.Name("tag");
 
         await Images.TagAsync(LocalEngine.Busybox, repository, "v2", Ct);
-        var tagged = await Images.ListAsync(EngineObjectFilter.None.And("reference", $"{repository}:v2"), Ct);
+        var tagged = await Images.ListAsync(EngineObjectFilter.None.With("reference", $"{repository}:v2"), Ct);
         await Images.RemoveAsync($"{repository}:v2", force: false, Ct);
 
         Assert.Contains($"{repository}:v2", Assert.Single(tagged).RepoTags);
-        Assert.Empty(await Images.ListAsync(EngineObjectFilter.None.And("reference", $"{repository}:v2"), Ct));
+        Assert.Empty(await Images.ListAsync(EngineObjectFilter.None.With("reference", $"{repository}:v2"), Ct));
         Assert.NotEmpty((await Images.InspectAsync(LocalEngine.Busybox, Ct)).Id);
     }
 

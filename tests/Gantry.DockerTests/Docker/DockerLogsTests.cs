@@ -17,7 +17,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     {
         var id = await DeadAsync("echo one; echo two >&2; echo three");
 
-        Assert.Equal("one\ntwo\nthree\n", Sorted(await ReadAsync(id, new ContainerLogQuery())));
+        Assert.Equal("one\ntwo\nthree\n", SortLines(await ReadAsync(id, new ContainerLogQuery())));
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
         var id = await DeadAsync("echo good; echo bad >&2");
         var frames = new List<OutputFrame>();
 
-        await foreach (var frame in local.Engine.Containers.LogsAsync(id, new ContainerLogQuery(), Ct))
+        await foreach (var frame in local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(), Ct))
             frames.Add(frame);
 
         var error = Assert.Single(frames, f => f.Source == OutputStreamType.StandardError);
@@ -61,7 +61,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
             "log", "echo ready; while [ ! -e /go ]; do sleep 0.05; done; echo done", Ct);
         var text = new StringBuilder();
 
-        await foreach (var frame in local.Engine.Containers.LogsAsync(id, new ContainerLogQuery(Follow: true), Ct))
+        await foreach (var frame in local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), Ct))
         {
             text.Append(Encoding.UTF8.GetString(frame.Bytes.Span));
             if (text.ToString() == "ready\n")
@@ -79,7 +79,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     {
         var id = await _scope.RunAsync("log", "sleep 600", Ct);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var reading = local.Engine.Containers.LogsAsync(id, new ContainerLogQuery(Follow: true), giveUp.Token).TextAsync(giveUp.Token);
+        var reading = local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), giveUp.Token).ReadTextAsync(giveUp.Token);
 
         Assert.False(reading.IsCompleted);
         await giveUp.CancelAsync();
@@ -125,10 +125,10 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     }
 
     // The two outputs are two pipes: their order is not promised.
-    private static string Sorted(string text) => text == "one\nthree\ntwo\n" || text == "two\none\nthree\n" ? "one\ntwo\nthree\n" : text;
+    private static string SortLines(string text) => text == "one\nthree\ntwo\n" || text == "two\none\nthree\n" ? "one\ntwo\nthree\n" : text;
 
     private Task<string> ReadAsync(string id, ContainerLogQuery query) =>
-        local.Engine.Containers.LogsAsync(id, query, Ct).TextAsync(Ct);
+        local.Engine.Containers.ReadLogsAsync(id, query, Ct).ReadTextAsync(Ct);
 
     private async Task<string> DeadAsync(string script)
     {

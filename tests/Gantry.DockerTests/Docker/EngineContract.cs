@@ -164,7 +164,7 @@ public abstract class EngineContract : IAsyncDisposable
             Containers.InspectAsync(none, Ct),
             Containers.RemoveAsync(none, force: true, volumes: true, Ct),
             Containers.WaitAsync(none, Ct),
-            Containers.LogsAsync(none, new ContainerLogQuery(), Ct).TextAsync(Ct),
+            Containers.ReadLogsAsync(none, new ContainerLogQuery(), Ct).ReadTextAsync(Ct),
             Scope.Engine.Execs.CreateAsync(none, Command(), Ct),
         ];
 
@@ -196,10 +196,10 @@ public abstract class EngineContract : IAsyncDisposable
 
         Assert.Equal([second, first], (await Containers.ListAsync(Scope.Ours, all: true, Ct)).Select(c => c.Id));
         Assert.Equal([first], (await Containers.ListAsync(Scope.Ours, all: false, Ct)).Select(c => c.Id));
-        Assert.Equal([second], (await Containers.ListAsync(Scope.Ours.And("status", "created"), all: true, Ct)).Select(c => c.Id));
-        Assert.Empty(await Containers.ListAsync(Scope.Ours.And("label", "other"), all: true, Ct));
+        Assert.Equal([second], (await Containers.ListAsync(Scope.Ours.With("status", "created"), all: true, Ct)).Select(c => c.Id));
+        Assert.Empty(await Containers.ListAsync(Scope.Ours.With("label", "other"), all: true, Ct));
         Assert.Equal(HttpStatusCode.BadRequest,
-            (await FailsAsync(Containers.ListAsync(EngineObjectFilter.None.And("colour", "blue"), all: true, Ct))).Status);
+            (await FailsAsync(Containers.ListAsync(EngineObjectFilter.None.With("colour", "blue"), all: true, Ct))).Status);
     }
 
     [Fact]
@@ -209,7 +209,7 @@ public abstract class EngineContract : IAsyncDisposable
         var id = await Scope.RunAsync("healthy", BecomesHealthy(), Ct);
         var before = (await Containers.InspectAsync(id, Ct)).State.Health?.Status;
 
-        await Events.UntilAsync(Scope.Engine.EventsAsync(Scope.Ours, since, Ct), "health_status: healthy", Ct);
+        await Events.UntilAsync(Scope.Engine.WatchEventsAsync(Scope.Ours, since, Ct), "health_status: healthy", Ct);
 
         Assert.Equal("starting", before);
         Assert.Equal("healthy", (await Containers.InspectAsync(id, Ct)).State.Health?.Status);
@@ -221,7 +221,7 @@ public abstract class EngineContract : IAsyncDisposable
     {
         var since = Now();
         var id = await Scope.RunAsync("leaving", BecomesHealthy(), Ct);
-        await Events.UntilAsync(Scope.Engine.EventsAsync(Scope.Ours, since, Ct), "health_status: healthy", Ct);
+        await Events.UntilAsync(Scope.Engine.WatchEventsAsync(Scope.Ours, since, Ct), "health_status: healthy", Ct);
 
         await Containers.StopAsync(id, TimeSpan.Zero, Ct);
         var stopped = await Containers.InspectAsync(id, Ct);
@@ -238,11 +238,11 @@ public abstract class EngineContract : IAsyncDisposable
         await Containers.KillAsync(id, "SIGKILL", Ct);
         await Containers.WaitAsync(id, Ct);
         await Containers.RemoveAsync(id, force: false, volumes: true, Ct);
-        var filter = Scope.Ours.And("type", "container");
+        var filter = Scope.Ours.With("type", "container");
 
-        var all = await Events.UntilAsync(Scope.Engine.EventsAsync(filter, since, Ct), "destroy", Ct);
+        var all = await Events.UntilAsync(Scope.Engine.WatchEventsAsync(filter, since, Ct), "destroy", Ct);
         var rest = await Events.UntilAsync(
-            Scope.Engine.EventsAsync(filter, new EngineTimestamp(all[1].TimeNano + 1), Ct), "destroy", Ct);
+            Scope.Engine.WatchEventsAsync(filter, new EngineTimestamp(all[1].TimeNano + 1), Ct), "destroy", Ct);
 
         Assert.Equal(["create", "start", "kill", "die", "destroy"], all.Select(e => e.Action));
         Assert.Equal(["kill", "die", "destroy"], rest.Select(e => e.Action));
@@ -256,12 +256,12 @@ public abstract class EngineContract : IAsyncDisposable
         var id = await Scope.RunAsync("writes", Writes(), Ct);
         await Containers.WaitAsync(id, Ct);
 
-        Assert.Equal("one\ntwo\nthree\n", await Containers.LogsAsync(id, new ContainerLogQuery(), Ct).TextAsync(Ct));
-        Assert.Equal("one\ntwo\nthree\n", await Containers.LogsAsync(id, new ContainerLogQuery(Follow: true), Ct).TextAsync(Ct));
-        Assert.Equal("three\n", await Containers.LogsAsync(id, new ContainerLogQuery(Tail: 1), Ct).TextAsync(Ct));
-        Assert.Equal("", await Containers.LogsAsync(id, new ContainerLogQuery(StandardOutput: false), Ct).TextAsync(Ct));
+        Assert.Equal("one\ntwo\nthree\n", await Containers.ReadLogsAsync(id, new ContainerLogQuery(), Ct).ReadTextAsync(Ct));
+        Assert.Equal("one\ntwo\nthree\n", await Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), Ct).ReadTextAsync(Ct));
+        Assert.Equal("three\n", await Containers.ReadLogsAsync(id, new ContainerLogQuery(Tail: 1), Ct).ReadTextAsync(Ct));
+        Assert.Equal("", await Containers.ReadLogsAsync(id, new ContainerLogQuery(StandardOutput: false), Ct).ReadTextAsync(Ct));
         Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{1,9}Z three\n$",
-            await Containers.LogsAsync(id, new ContainerLogQuery(Tail: 1, Timestamps: true), Ct).TextAsync(Ct));
+            await Containers.ReadLogsAsync(id, new ContainerLogQuery(Tail: 1, Timestamps: true), Ct).ReadTextAsync(Ct));
     }
 
     [Fact]
@@ -272,7 +272,7 @@ public abstract class EngineContract : IAsyncDisposable
 
         await using var session = await Scope.Engine.Execs.StartAsync(exec, tty: false, Ct);
 
-        Assert.Equal("hi\n", await session.OutputAsync(Ct).TextAsync(Ct));
+        Assert.Equal("hi\n", await session.ReadOutputAsync(Ct).ReadTextAsync(Ct));
         Assert.Equal(5, (await Scope.Engine.Execs.InspectAsync(exec, Ct)).ExitCode);
         Assert.True((await FailsAsync(Scope.Engine.Execs.InspectAsync("0123456789ab", Ct))).IsNotFound);
     }

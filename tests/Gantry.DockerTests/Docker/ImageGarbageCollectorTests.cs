@@ -22,16 +22,16 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         await worker.RunAsync(task, Ct);
         Assert.NotEmpty(worker.Pulled.All);
 
-        collection.Keep([]);
+        collection.SetRetainedImages([]);
         await collection.CollectAsync(Ct);
         Assert.NotNull(await worker.Node.Engine.Images.FindAsync(image, Ct));
 
         await local.Engine.Containers.RemoveAsync(task.ContainerName, force: true, volumes: true, Ct);
-        collection.Keep([image]);
+        collection.SetRetainedImages([image]);
         await collection.CollectAsync(Ct);
         Assert.NotNull(await worker.Node.Engine.Images.FindAsync(image, Ct));
 
-        collection.Keep([]);
+        collection.SetRetainedImages([]);
         await collection.CollectAsync(Ct);
         Assert.Null(await worker.Node.Engine.Images.FindAsync(image, Ct));
         Assert.NotNull(await worker.Node.Engine.Images.FindAsync(LocalEngine.Busybox, Ct));
@@ -51,7 +51,7 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         await local.Engine.Images.TagAsync(image, theirs, "mine", Ct);
         try
         {
-            collection.Keep([]);
+            collection.SetRetainedImages([]);
             await collection.CollectAsync(Ct);
 
             Assert.NotNull(await worker.Node.Engine.Images.FindAsync($"{theirs}:mine", Ct));

@@ -6,7 +6,7 @@ namespace Gantry.DockerTests.Docker;
 /// <summary>Reads output to its end as text.</summary>
 internal static class Output
 {
-    public static async Task<string> TextAsync(this IAsyncEnumerable<OutputFrame> frames, CancellationToken ct)
+    public static async Task<string> ReadTextAsync(this IAsyncEnumerable<OutputFrame> frames, CancellationToken ct)
     {
         var text = new StringBuilder();
         await foreach (var frame in frames.WithCancellation(ct))

@@ -19,7 +19,7 @@ public sealed class SickEngineTests
         using var engine = new DockerEngine(socket.Address, TimeProvider.System, Short);
 
         var call = await FailsAsync(engine.Containers.StartAsync("web", Ct));
-        var events = await FailsAsync(NextAsync(engine.EventsAsync(EngineObjectFilter.None, since: null, Ct)));
+        var events = await FailsAsync(NextAsync(engine.WatchEventsAsync(EngineObjectFilter.None, since: null, Ct)));
         var pull = await FailsAsync(NextAsync(engine.Images.PullAsync("web", platform: null, login: null, Ct)));
         var stop = await FailsAsync(engine.Containers.StopAsync("web", TimeSpan.FromMilliseconds(200), Ct));
 
@@ -36,7 +36,7 @@ public sealed class SickEngineTests
         using var engine = new DockerEngine(socket.Address, TimeProvider.System, Short with { Call = TimeSpan.FromMinutes(5) });
 
         var ping = await FailsAsync(engine.PingAsync(Ct));
-        var call = await FailsAsync(engine.InfoAsync(Ct));
+        var call = await FailsAsync(engine.GetInfoAsync(Ct));
 
         Assert.Equal(EngineFailureReason.DeadlinePassed, ping.Failure);
         Assert.Equal(EngineFailureReason.DeadlinePassed, call.Failure);
@@ -50,7 +50,7 @@ public sealed class SickEngineTests
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
         using var giveUp = new CancellationTokenSource(TimeSpan.FromMilliseconds(100));
 
-        var e = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => engine.InfoAsync(giveUp.Token));
+        var e = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => engine.GetInfoAsync(giveUp.Token));
 
         Assert.Equal(giveUp.Token, e.CancellationToken);
     }
@@ -82,7 +82,7 @@ public sealed class SickEngineTests
         await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => null, version: "1.40"));
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
-        var e = await FailsAsync(engine.InfoAsync(Ct));
+        var e = await FailsAsync(engine.GetInfoAsync(Ct));
 
         Assert.Equal(EngineFailureReason.Unsupported, e.Failure);
         Assert.Contains("it supports API version 1.40, but Gantry needs at least 1.41 (Docker Engine 20.10). Upgrade Docker", e.Message);
@@ -94,7 +94,7 @@ public sealed class SickEngineTests
         await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => null, version: "1.99", oldest: "1.49"));
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
-        var e = await FailsAsync(engine.InfoAsync(Ct));
+        var e = await FailsAsync(engine.GetInfoAsync(Ct));
 
         Assert.Equal(EngineFailureReason.Unsupported, e.Failure);
         Assert.Contains("it no longer supports API versions below 1.49, but this version of Gantry supports at most 1.48. Upgrade Gantry", e.Message);
@@ -115,7 +115,7 @@ public sealed class SickEngineTests
         }, offered, oldest));
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
-        await engine.InfoAsync(Ct);
+        await engine.GetInfoAsync(Ct);
 
         Assert.Equal($"GET {path} HTTP/1.1", asked);
     }
@@ -155,8 +155,8 @@ public sealed class SickEngineTests
         });
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
-        Assert.Equal(EngineFailureReason.Unreachable, (await FailsAsync(engine.InfoAsync(Ct))).Failure);
-        Assert.Equal(EngineFailureReason.Unreachable, (await FailsAsync(engine.InfoAsync(Ct))).Failure);
+        Assert.Equal(EngineFailureReason.Unreachable, (await FailsAsync(engine.GetInfoAsync(Ct))).Failure);
+        Assert.Equal(EngineFailureReason.Unreachable, (await FailsAsync(engine.GetInfoAsync(Ct))).Failure);
         Assert.Equal(2, pings);
     }
 
@@ -176,7 +176,7 @@ public sealed class SickEngineTests
 
         async Task ReadAsync()
         {
-            await foreach (var happened in engine.EventsAsync(EngineObjectFilter.None, since: null, Ct))
+            await foreach (var happened in engine.WatchEventsAsync(EngineObjectFilter.None, since: null, Ct))
                 seen.Add(happened.Actor.Id);
         }
     }
@@ -239,7 +239,7 @@ public sealed class SickEngineTests
         await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer("200 OK", "<html>")));
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
-        var e = await FailsAsync(engine.InfoAsync(Ct));
+        var e = await FailsAsync(engine.GetInfoAsync(Ct));
 
         Assert.Equal(EngineFailureReason.Refused, e.Failure);
         Assert.Contains("invalid response", e.Message);

@@ -8,17 +8,17 @@ public sealed class SimulatedEngineContractTests : EngineContract
 {
     private protected override EngineScope Scope { get; } = new(MakeEngine(), "gt-simulated");
 
-    private protected override CreateContainerRequest Runs() => Of("sim:runs");
+    private protected override CreateContainerRequest Runs() => CreateRequest("sim:runs");
 
-    private protected override CreateContainerRequest Exits(int code) => Of($"sim:exit-{code}");
+    private protected override CreateContainerRequest Exits(int code) => CreateRequest($"sim:exit-{code}");
 
-    private protected override CreateContainerRequest FailsToStart() => Of("sim:fails-to-start");
+    private protected override CreateContainerRequest FailsToStart() => CreateRequest("sim:fails-to-start");
 
-    private protected override CreateContainerRequest IgnoresItsStopSignal() => Of("sim:stops-after-1m");
+    private protected override CreateContainerRequest IgnoresItsStopSignal() => CreateRequest("sim:stops-after-1m");
 
-    private protected override CreateContainerRequest BecomesHealthy() => Of("sim:healthy-after-100ms");
+    private protected override CreateContainerRequest BecomesHealthy() => CreateRequest("sim:healthy-after-100ms");
 
-    private protected override CreateContainerRequest Writes() => Of("writes:v1");
+    private protected override CreateContainerRequest Writes() => CreateRequest("writes:v1");
 
     private protected override CreateExecRequest Command() => new(["hi"]);
 
@@ -32,5 +32,5 @@ public sealed class SimulatedEngineContractTests : EngineContract
         return engine;
     }
 
-    private CreateContainerRequest Of(string image) => new() { Image = image, Labels = Scope.Labels };
+    private CreateContainerRequest CreateRequest(string image) => new() { Image = image, Labels = Scope.Labels };
 }

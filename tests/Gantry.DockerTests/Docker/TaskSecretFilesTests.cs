@@ -21,13 +21,13 @@ public sealed class TaskSecretFilesTests
         await HostTool.RunAsync(ct, "mount", "-t", "tmpfs", propagation, "gantry-test", run);
         try
         {
-            var (folder, ids) = (Path.Combine(run, "files"), IdGenerator.Secure());
+            var (folder, ids) = (Path.Combine(run, "files"), IdGenerator.CreateSecure());
             var files = new TaskSecretFiles(folder, (_, _, _, _) => Task.FromResult<SecretValue?>(new SecretValue([1])));
             var spec = new ContainerSpec("app") { Secrets = [new SecretOrConfigMount("key", "/run/secrets/key")] };
-            var task = new AssignedTask(ids.NextTask(), "shop", "web", ids.NextService(), Slot: 1, Revision: 1, "hash", "app", spec, DesiredTaskState.Running, TaskState.Assigned);
+            var task = new AssignedTask(ids.CreateTaskId(), "shop", "web", ids.CreateServiceId(), Slot: 1, Revision: 1, "hash", "app", spec, DesiredTaskState.Running, TaskState.Assigned);
             using var engine = new DockerEngine(EngineAddress.Default, TimeProvider.System);
 
-            var mounted = await files.MountAsync(task, new WorkerIdentity(ids.NextNode(), "here", "127.0.0.1"), engine, ct);
+            var mounted = await files.MountAsync(task, new WorkerIdentity(ids.CreateNodeId(), "here", "127.0.0.1"), engine, ct);
 
             Assert.Equal(fileSystem, await HostTool.RunAsync(ct, "stat", "-f", "-c", "%T", Assert.Single(mounted.Mounts).Source!));
             TaskSecretFiles.RemoveFolder(folder);

@@ -28,7 +28,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
 
         foreach (var address in (IPAddress[])[IPAddress.Loopback, Lab.HostAddress])
         {
-            var answers = await AskAsync(url => NetworkLab.GetFromHostAsync(url, Ct), address, times: 2 * Replicas);
+            var answers = await SendRequestsAsync(url => NetworkLab.GetFromHostAsync(url, Ct), address, times: 2 * Replicas);
             AssertAllReplicas(answers, times: 2);
         }
     }
@@ -38,7 +38,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     {
         await ApplyAsync(_backends);
 
-        var answers = await AskAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas);
+        var answers = await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas);
 
         AssertAllReplicas(answers);
         Assert.All(answers, answer => Assert.EndsWith($" {Lab.ClientAddress}", answer, StringComparison.Ordinal));
@@ -53,7 +53,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
 
         foreach (var address in (IPAddress[])[Lab.HostAddress, NetworkLab.Gateway(_subnets[0])])
         {
-            var answers = await AskAsync(
+            var answers = await SendRequestsAsync(
                 url => NetworkLab.GetFromContainerAsync(Lab.ContainerName(container), url, Ct), address, times: Replicas);
             AssertAllReplicas(answers);
         }
@@ -95,7 +95,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         await ApplyAsync(_backends);
         var successor = new PortRouteReconciler(Lab.Suffix, NullLogger<PortRouteReconciler>.Instance);
 
-        Assert.Equal(PortRouteApplyResult.Applied, await successor.ApplyAsync(Wanted(_backends), Ct));
+        Assert.Equal(PortRouteApplyResult.Applied, await successor.ApplyAsync(CreateRuleset(_backends), Ct));
         Assert.StartsWith("web", await Lab.GetFromClientAsync(Url(Lab.HostAddress), Ct), StringComparison.Ordinal);
 
         await successor.RemoveAllAsync(Ct);
@@ -129,23 +129,23 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     {
         await ApplyAsync([_backends[0]]);
 
-        await _routes.FollowAsync(Wanted(_backends, null), Ct);
+        await _routes.FollowAsync(CreateRuleset(_backends, null), Ct);
 
-        AssertAllReplicas(await AskAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas));
-        AssertAllReplicas(await AskAsync(
+        AssertAllReplicas(await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas));
+        AssertAllReplicas(await SendRequestsAsync(
             url => NetworkLab.GetFromContainerAsync(Lab.ContainerName("web1"), url, Ct), Lab.HostAddress, times: Replicas));
         await HostTool.RunAsync(Ct, "nft", "flush", "chain", "ip", $"gantry_{Lab.Suffix}", "ports");
         await ApplyAsync(_backends);
-        AssertAllReplicas(await AskAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas));
+        AssertAllReplicas(await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas));
         Assert.Equal(PortRouteApplyResult.Unchanged, await ApplyAsync(_backends));
     }
 
     [Fact]
     public async Task A_process_that_knows_nothing_of_the_kernel_follows_too()
     {
-        await _routes.FollowAsync(Wanted(_backends, null), Ct);
+        await _routes.FollowAsync(CreateRuleset(_backends, null), Ct);
 
-        AssertAllReplicas(await AskAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas));
+        AssertAllReplicas(await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas));
         Assert.Equal(PortRouteApplyResult.Unchanged, await ApplyAsync(_backends));
     }
 
@@ -175,7 +175,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         await ApplyAsync([_backends[0]]);
         var client = new IPEndPoint(IPAddress.Loopback, NetworkLab.FreePort());
         var (before, after) = (Connect(), default(Socket));
-        Ask(before);
+        Request(before);
         await ApplyAsync([_backends[1]]);
 
         // Between the list and the deletion the client connects anew, from the same port to the other replica.
@@ -189,7 +189,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
 
         // Only the kernel's memory leads the open connection now.
         await ApplyAsync([_backends[0]]);
-        Assert.StartsWith("web2", Ask(after!), StringComparison.Ordinal);
+        Assert.StartsWith("web2", Request(after!), StringComparison.Ordinal);
 
         Socket Connect()
         {
@@ -200,7 +200,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
             return socket;
         }
 
-        static string Ask(Socket socket)
+        static string Request(Socket socket)
         {
             using var stream = new NetworkStream(socket, ownsSocket: true) { ReadTimeout = 5_000 };
             stream.Write("GET /cgi-bin/who HTTP/1.0\r\n\r\n"u8);
@@ -267,7 +267,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     {
         var bridge = $"gt-{Path.GetRandomFileName()[..8]}";
         var range = IPNetwork.Parse("10.197.77.0/24");
-        var wanted = Wanted(_backends) with { ContainerSubnets = [.. _subnets, range] };
+        var wanted = CreateRuleset(_backends) with { ContainerSubnets = [.. _subnets, range] };
         await ApplyAsync(_backends);
 
         Assert.Equal(PortRouteApplyResult.Unchanged, await _routes.ApplyAsync(wanted, Ct));
@@ -290,9 +290,9 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     private Task<PortRouteApplyResult> ApplyAsync(IReadOnlyList<IPEndPoint> backends, IPAddress? hostIp = null) =>
-        _routes.ApplyAsync(Wanted(backends, hostIp), Ct);
+        _routes.ApplyAsync(CreateRuleset(backends, hostIp), Ct);
 
-    private DesiredNftablesRuleset Wanted(IReadOnlyList<IPEndPoint> backends, IPAddress? hostIp = null) =>
+    private DesiredNftablesRuleset CreateRuleset(IReadOnlyList<IPEndPoint> backends, IPAddress? hostIp = null) =>
         new([new PortRoute(hostIp, _port, PortProtocol.Tcp, backends)], _subnets);
 
     private static async Task<string> BridgeAsync(IPAddress gateway)
@@ -320,7 +320,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
 
     private string Url(IPAddress address) => $"http://{address}:{_port}/cgi-bin/who";
 
-    private async Task<List<string>> AskAsync(Func<string, Task<string>> get, IPAddress address, int times)
+    private async Task<List<string>> SendRequestsAsync(Func<string, Task<string>> get, IPAddress address, int times)
     {
         var answers = new List<string>();
         for (var i = 0; i < times; i++)

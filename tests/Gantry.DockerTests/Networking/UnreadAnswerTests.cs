@@ -23,16 +23,16 @@ public sealed class UnreadAnswerTests(LocalEngine engine)
             var container = await engine.Engine.Containers.InspectAsync(id, Ct);
             var pid = container.State.Pid;
             var address = IPAddress.Parse(await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.NetworkSettings.IPAddress}}", id));
-            using var client = await AskAsync(new IPEndPoint(address, 8080));
+            using var client = await ConnectAsync(new IPEndPoint(address, 8080));
 
             // The child that answered has ended, so nothing but the kernel remembers this client.
             await Eventually.HoldsAsync(
                 async () => (await File.ReadAllTextAsync($"/proc/{pid}/net/tcp6", Ct)).Contains(" 04 ", StringComparison.Ordinal), "the server has closed", Ct);
-            Assert.Equal(1, InboundConnectionCounter.Of(pid));
+            Assert.Equal(1, InboundConnectionCounter.Count(pid));
 
             using var answer = new StreamReader(new NetworkStream(client), Encoding.ASCII);
             Assert.EndsWith("y\n", await answer.ReadToEndAsync(Ct), StringComparison.Ordinal);
-            await Eventually.HoldsAsync(() => Task.FromResult(InboundConnectionCounter.Of(pid) == 0), "the client has its answer", Ct);
+            await Eventually.HoldsAsync(() => Task.FromResult(InboundConnectionCounter.Count(pid) == 0), "the client has its answer", Ct);
         }
         finally
         {
@@ -40,7 +40,7 @@ public sealed class UnreadAnswerTests(LocalEngine engine)
         }
     }
 
-    private static async Task<Socket> AskAsync(IPEndPoint server)
+    private static async Task<Socket> ConnectAsync(IPEndPoint server)
     {
         while (true)
         {

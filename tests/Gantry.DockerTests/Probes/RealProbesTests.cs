@@ -33,10 +33,10 @@ public sealed class RealProbesTests(LocalEngine local) : IAsyncDisposable
         await using var session = await local.Engine.Execs.StartAsync(remove, tty: false, Ct);
         await HasAsync(TaskHealth.Unhealthy);
 
-        Assert.Contains("404", _worker.Said(task)?.HealthOutput);
+        Assert.Contains("404", _worker.FindStatus(task)?.HealthOutput);
 
         Task HasAsync(TaskHealth health) => Eventually.HoldsAsync(
-            () => Task.FromResult(_worker.Said(task)?.Health == health), $"the task is {health}; it says {_worker.Said(task)}", Ct);
+            () => Task.FromResult(_worker.FindStatus(task)?.Health == health), $"the task is {health}; it says {_worker.FindStatus(task)}", Ct);
     }
 
     // The first timeout passes before the engine has started anything.
@@ -62,7 +62,7 @@ public sealed class RealProbesTests(LocalEngine local) : IAsyncDisposable
         var exec = await local.Engine.Execs.CreateAsync(container, new(["ps"]), Ct);
         await using var session = await local.Engine.Execs.StartAsync(exec, tty: false, Ct);
         var text = new System.Text.StringBuilder();
-        await foreach (var frame in session.OutputAsync(Ct))
+        await foreach (var frame in session.ReadOutputAsync(Ct))
             text.Append(System.Text.Encoding.UTF8.GetString(frame.Bytes.Span));
         return text.ToString();
     }

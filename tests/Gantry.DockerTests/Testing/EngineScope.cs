@@ -17,7 +17,7 @@ internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposa
 
     public Dictionary<string, string> Labels { get; } = new() { [LabelKey] = prefix };
 
-    public EngineObjectFilter Ours => EngineObjectFilter.Label($"{LabelKey}={prefix}");
+    public EngineObjectFilter Ours => EngineObjectFilter.FromLabel($"{LabelKey}={prefix}");
 
     /// <summary>A subnet of 13 addresses that hardly anybody else has: engines refuse two networks that overlap.</summary>
     public string Subnet { get; } = string.Create(CultureInfo.InvariantCulture,

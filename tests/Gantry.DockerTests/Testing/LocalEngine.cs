@@ -32,8 +32,8 @@ public sealed class LocalEngine : IAsyncLifetime
         var ct = TestContext.Current.CancellationToken;
         try
         {
-            HasContainerdStore = (await Engine.InfoAsync(ct)).Driver == "overlayfs";
-            NamesLayersByDigest = Version.Parse((await Engine.VersionAsync(ct)).ApiVersion) >= new Version(1, 44) && !HasContainerdStore;
+            HasContainerdStore = (await Engine.GetInfoAsync(ct)).Driver == "overlayfs";
+            NamesLayersByDigest = Version.Parse((await Engine.GetVersionAsync(ct)).ApiVersion) >= new Version(1, 44) && !HasContainerdStore;
         }
         catch (EngineException e)
         {

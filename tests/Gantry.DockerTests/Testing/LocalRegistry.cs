@@ -77,11 +77,11 @@ internal sealed class LocalRegistry : IAsyncDisposable
     public async Task<string> PushAsync(string repository, string tag, CancellationToken ct, int ballastBytes = 0)
     {
         await using var busybox = await BusyboxTar.CreateAsync(ct);
-        List<Layer> layers = [await Layer.OfAsync(busybox, ct)];
+        List<Layer> layers = [await Layer.FromTarAsync(busybox, ct)];
         if (ballastBytes > 0)
         {
             await using var ballast = await BallastAsync(ballastBytes, ct);
-            layers.Add(await Layer.OfAsync(ballast, ct));
+            layers.Add(await Layer.FromTarAsync(ballast, ct));
         }
 
         var config = Encoding.UTF8.GetBytes(
@@ -168,7 +168,7 @@ internal sealed class LocalRegistry : IAsyncDisposable
         public string Json =>
             $$"""{"mediaType":"application/vnd.docker.image.rootfs.diff.tar.gzip","size":{{Packed.Length}},"digest":"{{Digest(Packed)}}"}""";
 
-        public static async Task<Layer> OfAsync(Stream tar, CancellationToken ct)
+        public static async Task<Layer> FromTarAsync(Stream tar, CancellationToken ct)
         {
             var plain = new MemoryStream();
             await tar.CopyToAsync(plain, ct);

@@ -72,7 +72,7 @@ internal sealed class NetworkLab : IAsyncDisposable
             $"mkdir -p /www/cgi-bin && printf '{WhoScript}' > /www/cgi-bin/who && chmod +x /www/cgi-bin/who && exec httpd -f -p 0.0.0.0:80 -h /www",
             ct,
             options);
-        var address = await AddressOfAsync(container, network, ct);
+        var address = await GetAddressAsync(container, network, ct);
         await Eventually.HoldsAsync(
             async () => (await GetFromHostAsync($"http://{address}/cgi-bin/who", ct)).StartsWith(name, StringComparison.Ordinal),
             $"{name} answers on {address}",
@@ -80,7 +80,7 @@ internal sealed class NetworkLab : IAsyncDisposable
         return address;
     }
 
-    public static async Task<IPAddress> AddressOfAsync(string container, string network, CancellationToken ct) =>
+    public static async Task<IPAddress> GetAddressAsync(string container, string network, CancellationToken ct) =>
         IPAddress.Parse(await HostTool.RunAsync(ct, "docker", "inspect", "-f",
             $"{{{{(index .NetworkSettings.Networks \"{network}\").IPAddress}}}}", container));
 

@@ -17,7 +17,7 @@ internal sealed class RealWorker : IAsyncDisposable
 {
     private readonly IEngine _engine;
     private readonly string _cluster = "gt" + RandomNumberGenerator.GetHexString(14, lowercase: true);
-    private readonly IdGenerator _ids = IdGenerator.Secure();
+    private readonly IdGenerator _ids = IdGenerator.CreateSecure();
 
     public RealWorker(IEngine engine, Func<string, CancellationToken, Task<EngineRegistryAuth?>>? loginFor = null)
     {
@@ -27,8 +27,8 @@ internal sealed class RealWorker : IAsyncDisposable
             engine, loginFor ?? ((_, _) => Task.FromResult<EngineRegistryAuth?>(null)),
             new ImageTransferClient(engine, _ => throw new WorkerConnectionException("There is no manager."), Path.GetTempPath(), TimeProvider.System), Pulled, TimeProvider.System, NullLogger<NodeImagePuller>.Instance);
         Node = new TaskRunnerContext(
-            engine, _cluster, images, new NodeNetworkProvisioner(engine, _cluster, UsedSubnetDetector.OfInterfaces, _ => { }), new NodeVolumeProvisioner(engine, _cluster),
-            new ProbeRunner(engine, TimeProvider.System), new TaskStatusOutbox(), new ContainerStartLimiter(4), new WorkerIdentity(_ids.NextNode(), "here", "127.0.0.1"))
+            engine, _cluster, images, new NodeNetworkProvisioner(engine, _cluster, UsedSubnetDetector.GetInterfaceRanges, _ => { }), new NodeVolumeProvisioner(engine, _cluster),
+            new ProbeRunner(engine, TimeProvider.System), new TaskStatusOutbox(), new ContainerStartLimiter(4), new WorkerIdentity(_ids.CreateNodeId(), "here", "127.0.0.1"))
         {
             Files = new TaskSecretFiles($"/run/gantry/files/{_cluster}", (_, _, _, _) => Task.FromResult<SecretValue?>(null)),
         };
@@ -42,7 +42,7 @@ internal sealed class RealWorker : IAsyncDisposable
     public NodeTaskReconciler Tasks { get; }
 
     public AssignedTask NewTask(ContainerSpec spec) => new(
-        _ids.NextTask(), _cluster, "web", _ids.NextService(), Slot: 1, Revision: 1, "hash", spec.Image, spec, DesiredTaskState.Running, TaskState.Assigned);
+        _ids.CreateTaskId(), _cluster, "web", _ids.CreateServiceId(), Slot: 1, Revision: 1, "hash", spec.Image, spec, DesiredTaskState.Running, TaskState.Assigned);
 
     /// <summary>Returns when the task runs.</summary>
     public async Task<AssignedTask> RunAsync(string script, CancellationToken ct, bool tty = false)
@@ -57,10 +57,10 @@ internal sealed class RealWorker : IAsyncDisposable
         await Tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(new Assignments(Term: 1, Version: 1, IsFull: true, [task], [])), ct);
         await Tasks.StartAsync(ct);
         await Eventually.HoldsAsync(
-            () => Task.FromResult(Said(task) is { State: >= TaskState.Running }), $"the task runs; it says {Said(task)}", ct);
+            () => Task.FromResult(FindStatus(task) is { State: >= TaskState.Running }), $"the task runs; it says {FindStatus(task)}", ct);
     }
 
-    public ObservedTaskStatus? Said(AssignedTask task) => Node.Outbox.Take().Reports.FirstOrDefault(r => r.Id == task.Id)?.Observed;
+    public ObservedTaskStatus? FindStatus(AssignedTask task) => Node.Outbox.TakePending().Reports.FirstOrDefault(r => r.Id == task.Id)?.Observed;
 
     // PID 1 has no default signal actions, so a shell ignores TERM and each stop would take its whole grace.
     public static ContainerSpec Shell(string script) => new(LocalEngine.Busybox)
@@ -74,7 +74,7 @@ internal sealed class RealWorker : IAsyncDisposable
         await Tasks.StopAsync(CancellationToken.None);
         Tasks.Dispose();
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        foreach (var container in await _engine.Containers.ListAsync(EngineObjectFilter.Label($"{GantryObjectLabels.Cluster}={_cluster}"), all: true, deadline.Token))
+        foreach (var container in await _engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={_cluster}"), all: true, deadline.Token))
             await _engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, deadline.Token);
         await Node.Networks.RemoveUnusedAsync(new HashSet<string>(), deadline.Token);
         Node.Networks.Dispose();

@@ -19,7 +19,7 @@ public sealed class CaCommandTests
             .Json("GET /v1/ca", Under(1, "n2"), ApiJsonContext.Default.CaItem)
             .Json("GET /v1/ca", Over, ApiJsonContext.Default.CaItem);
 
-        var result = await WaitedAsync(new CliRun(server), "ca", "rotate");
+        var result = await RunAdvancingClockAsync(new CliRun(server), "ca", "rotate");
 
         Assert.Equal((0, "0 of 2 nodes use the new CA, not updated yet: n1, n2\n1 of 2 nodes use the new CA, not updated yet: n2\nCA rotated: bbbb\n"), (result.ExitCode, result.Out));
     }
@@ -30,7 +30,7 @@ public sealed class CaCommandTests
         await using var server = new ScriptedServer();
         server.Json(Rotate, Under(1, "n2"), ApiJsonContext.Default.CaItem).Json("GET /v1/ca", Under(1, "n2"), ApiJsonContext.Default.CaItem);
 
-        var result = await WaitedAsync(new CliRun(server), "ca", "rotate", "--timeout", "90s");
+        var result = await RunAdvancingClockAsync(new CliRun(server), "ca", "rotate", "--timeout", "90s");
 
         Assert.Equal(5, result.ExitCode);
         Assert.Equal(
@@ -86,7 +86,7 @@ public sealed class CaCommandTests
         [.. missing.Select(name => new CaRotationPendingNode(NodeId.Parse("nnnnnnnnnnnnnnnn"), name, NodeState.Down))]));
 
     // Each look at the server is due in half a second of the test's clock.
-    private static async Task<CliResult> WaitedAsync(CliRun run, params string[] line)
+    private static async Task<CliResult> RunAdvancingClockAsync(CliRun run, params string[] line)
     {
         var running = run.RunAsync(line);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));

@@ -26,7 +26,7 @@ public sealed class CaddyfileTests
 
 
         """.ReplaceLineEndings("\n"),
-        CaddyfileWriter.Of(
+        CaddyfileWriter.Write(
         [
             new IngressRouteItem("app.test/", "shop_web", false, new IngressRoute(80) { Tls = IngressTlsKeywords.Internal }, []),
             new IngressRouteItem("app.test/api", "shop_api", false, new IngressRoute(80) { StripsPrefix = true, RateLimit = new RateLimit(1, TimeSpan.FromSeconds(1)) }, ["10.0.0.2:80", "10.0.0.3:80"]),

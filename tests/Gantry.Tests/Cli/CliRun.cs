@@ -40,12 +40,12 @@ internal sealed class CliRun
     {
         using var output = new MemoryStream();
         using var error = new MemoryStream();
-        var environment = EnvironmentOf(output, error);
+        var environment = CreateEnvironment(output, error);
         var code = await CommandLineRunner.RunAsync(args, environment, MachineCommands.AddTo, ct);
         return new CliResult(code, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()));
     }
 
-    public CliEnvironment EnvironmentOf(Stream output, Stream error) => new(
+    public CliEnvironment CreateEnvironment(Stream output, Stream error) => new(
         _variables.GetValueOrDefault,
         () => WorkingDirectory,
         new MemoryStream(Encoding.UTF8.GetBytes(Input)),

@@ -282,5 +282,5 @@ public sealed class ComposeBundleGathererTests : IDisposable
             await new CliRun(home: _project.Path).RunAsync("validate", "-f", "nope.yaml") is var r ? (r.ExitCode, r.Error) : default);
 
     private static Task<GatheredComposeBundle> GatherAsync(CliRun run, ComposeFileOptions source) =>
-        new ComposeBundleGatherer(run.EnvironmentOf(Stream.Null, Stream.Null)).GatherAsync(source, TestContext.Current.CancellationToken);
+        new ComposeBundleGatherer(run.CreateEnvironment(Stream.Null, Stream.Null)).GatherAsync(source, TestContext.Current.CancellationToken);
 }

@@ -96,9 +96,9 @@ public sealed class ContextTests
     {
         using var home = new TempFolder();
         var variables = new Dictionary<string, string> { ["HOME"] = home.Path };
-        CliContextFile.Of(variables.GetValueOrDefault).Save(new CliContextFileContent(null, [new("far", ["https://a.example"], "known")]));
+        CliContextFile.FromEnvironment(variables.GetValueOrDefault).Save(new CliContextFileContent(null, [new("far", ["https://a.example"], "known")]));
 
-        var target = ApiClientConfigurationResolver.Of(host, context, variables.GetValueOrDefault);
+        var target = ApiClientConfigurationResolver.Resolve(host, context, variables.GetValueOrDefault);
 
         Assert.Equal((address, token), (target.ToString(), target.Token));
     }
@@ -108,6 +108,6 @@ public sealed class ContextTests
     {
         var variables = new Dictionary<string, string> { ["GANTRY_TOKEN"] = "a\r\nX: y", ["HOME"] = "/nowhere" };
 
-        Assert.Throws<CliException>(() => ApiClientConfigurationResolver.Of("https://a", null, variables.GetValueOrDefault));
+        Assert.Throws<CliException>(() => ApiClientConfigurationResolver.Resolve("https://a", null, variables.GetValueOrDefault));
     }
 }

@@ -44,7 +44,7 @@ public sealed class DockerBuildCommandBuilderTests
     [MemberData(nameof(Rows))]
     public void A_key_is_an_argument(BuildSpec build, string expected) => Assert.Equal(
         $"build --tag shop-web {expected}",
-        string.Join(' ', new DockerBuildCommandBuilder("/project", Secrets, new Dictionary<string, string> { ["db"] = "shop-db" }).Of(build, "shop-web")));
+        string.Join(' ', new DockerBuildCommandBuilder("/project", Secrets, new Dictionary<string, string> { ["db"] = "shop-db" }).Build(build, "shop-web")));
 
     [Fact]
     public void What_others_start_from_is_built_before_them()
@@ -56,9 +56,9 @@ public sealed class DockerBuildCommandBuilderTests
               c: {build: c}
               d: {image: d}
               e: {build: e}
-            """)).Accepted().Services;
+            """)).AssertAccepted().Services;
 
-        Assert.Equal(["c", "b", "a", "e"], ImageBuilder.InOrder(services).Select(s => s.Name));
+        Assert.Equal(["c", "b", "a", "e"], ImageBuilder.SortByDependencies(services).Select(s => s.Name));
     }
 
     [Fact]

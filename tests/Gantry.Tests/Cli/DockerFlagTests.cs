@@ -73,7 +73,7 @@ public sealed class DockerFlagTests
     public async Task A_command_can_be_left_alone(string line, bool isDetached)
     {
         await using var server = new ScriptedServer();
-        var start = Started(server);
+        var start = CaptureExecRequest(server);
 
         var result = await new CliRun(server).RunAsync(line.Split(' '));
 
@@ -85,7 +85,7 @@ public sealed class DockerFlagTests
     public async Task Variables_of_a_command_come_from_files_the_line_and_the_shell()
     {
         await using var server = new ScriptedServer();
-        var start = Started(server);
+        var start = CaptureExecRequest(server);
         await File.WriteAllTextAsync(
             Path.Combine(server.Folder, "a.env"), "# first\nA=from file\n\n  B=\"quoted\"\nTOKEN\n", TestContext.Current.CancellationToken);
         var run = new CliRun(server) { ["TOKEN"] = "secret", ["C"] = "shell" };
@@ -130,7 +130,7 @@ public sealed class DockerFlagTests
             };
     }
 
-    private static Task<ExecRequest> Started(ScriptedServer server)
+    private static Task<ExecRequest> CaptureExecRequest(ScriptedServer server)
     {
         var started = new TaskCompletionSource<ExecRequest>();
         server.On(Exec, (request, stream, ct) => ExecPeer.ServeAsync(request, stream, async socket =>

@@ -18,7 +18,7 @@ public sealed class DockerLoginReaderTests : IDisposable
     [Fact]
     public async Task Reads_logins_for_the_asked_hosts_alone()
     {
-        var (hub, other) = (Encoded("ana:pa:ss"), Encoded("ben:x"));
+        var (hub, other) = (Encode("ana:pa:ss"), Encode("ben:x"));
         Configure($$$"""{"auths":{"https://index.docker.io/v1/":{"auth":"{{{hub}}}"},"r.example:5000":{"auth":"{{{other}}}"}},"other":1}""");
 
         var logins = await FindAsync("docker.io", "unknown.example");
@@ -61,7 +61,7 @@ public sealed class DockerLoginReaderTests : IDisposable
         Assert.Contains(warning, Errors());
     }
 
-    private static string Encoded(string pair) => Convert.ToBase64String(Encoding.UTF8.GetBytes(pair));
+    private static string Encode(string pair) => Convert.ToBase64String(Encoding.UTF8.GetBytes(pair));
 
     private void Configure(string json) => _home.Write(".docker/config.json", json);
 
@@ -74,7 +74,7 @@ public sealed class DockerLoginReaderTests : IDisposable
     private Task<IReadOnlyList<RegistryLogin>> FindAsync(params string[] hosts)
     {
         var run = new CliRun(home: _home.Path) { ["PATH"] = $"{_home.Path}/bin:/usr/bin:/bin" };
-        return new DockerLoginReader(run.EnvironmentOf(Stream.Null, _errors)).ForAsync(hosts, TestContext.Current.CancellationToken);
+        return new DockerLoginReader(run.CreateEnvironment(Stream.Null, _errors)).ReadLoginsAsync(hosts, TestContext.Current.CancellationToken);
     }
 
     private string Errors() => Encoding.UTF8.GetString(_errors.ToArray());

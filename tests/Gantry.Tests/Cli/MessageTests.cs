@@ -42,7 +42,7 @@ public sealed class MessageTests
     public async Task Help_and_errors_read_as_in_the_file()
     {
         List<string> text = ["# Help. An option that several commands share is listed at the first of them.\n"];
-        var environment = new CliRun().EnvironmentOf(Stream.Null, Stream.Null);
+        var environment = new CliRun().CreateEnvironment(Stream.Null, Stream.Null);
         Describe(CommandTree.Create(environment, MachineCommands.AddTo, new CompletionNameProvider()), "gantry", [], text);
 
         text.Add($"\n$ gantry --help\n{(await new CliRun().RunAsync("--help")).Out}");
@@ -55,16 +55,16 @@ public sealed class MessageTests
         }
 
         text.Add("\n# How a change ends\n");
-        foreach (var (service, kind) in Enum.GetValues<DeploymentTrigger>().SelectMany(ChangesOf))
+        foreach (var (service, kind) in Enum.GetValues<DeploymentTrigger>().SelectMany(GetChanges))
         {
             text.Add($"\n{kind} of {(service is null ? "shop" : "shop_web")}\n");
             foreach (var state in (DeploymentState[])[DeploymentState.Succeeded, DeploymentState.Failed, DeploymentState.Superseded])
-                text.Add(await EndOfAsync(service, kind, state));
+                text.Add(await GetFinalMessageAsync(service, kind, state));
         }
 
         text.Add("\n# Problems of the control API\n\n");
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         foreach (var (method, path, body) in Requests)
         {
             using var answer = await rig.SendAsync(new HttpMethod(method), path, body);
@@ -76,7 +76,7 @@ public sealed class MessageTests
         GeneratedFile.AssertIsCurrent("tests/Fixtures/messages.txt", string.Concat(text));
     }
 
-    private static IEnumerable<(string? Service, DeploymentTrigger Kind)> ChangesOf(DeploymentTrigger kind) => kind switch
+    private static IEnumerable<(string? Service, DeploymentTrigger Kind)> GetChanges(DeploymentTrigger kind) => kind switch
     {
         DeploymentTrigger.Deploy or DeploymentTrigger.Stop or DeploymentTrigger.Start => [(null, kind)],
         DeploymentTrigger.Remove or DeploymentTrigger.Rollback => [(null, kind), ("web", kind)],
@@ -85,7 +85,7 @@ public sealed class MessageTests
         _ => throw new InvalidOperationException($"Unexpected type of deployment: {kind}."),
     };
 
-    private static async Task<string> EndOfAsync(string? service, DeploymentTrigger kind, DeploymentState state)
+    private static async Task<string> GetFinalMessageAsync(string? service, DeploymentTrigger kind, DeploymentState state)
     {
         var end = Canned.Progress(state, 0) with { Kind = kind, Service = service, Services = [], Replicas = kind == DeploymentTrigger.Scale ? 0 : null };
         await using var server = new ScriptedServer()

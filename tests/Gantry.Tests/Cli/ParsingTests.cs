@@ -55,7 +55,7 @@ public sealed class ParsingTests
     [InlineData("exec web", "exec web")]
     [InlineData("ps -a", "ps -a")]
     public void Words_behind_the_target_of_exec_belong_to_the_command(string line, string expected) =>
-        Assert.Equal(expected, string.Join(' ', ExecArgumentSplitter.Separated(line.Split(' '))));
+        Assert.Equal(expected, string.Join(' ', ExecArgumentSplitter.InsertSeparator(line.Split(' '))));
 
     [Fact]
     public async Task Dockers_flags_of_stack_deploy_are_accepted()

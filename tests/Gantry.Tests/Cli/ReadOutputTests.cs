@@ -200,10 +200,10 @@ public sealed class ReadOutputTests
     public async Task An_explanation_of_a_placed_task_has_a_table_of_scores_in_which_its_node_is_marked()
     {
         await using var server = new ScriptedServer();
-        NodeFitResult Scored(string name, string tasks) => new(name, true, []) { Score = [new("of service", tasks), new("reserved", "12.5 %")] };
+        NodeFitResult CreateFitResult(string name, string tasks) => new(name, true, []) { Score = [new("of service", tasks), new("reserved", "12.5 %")] };
         server.Json(
             "GET /v1/services/shop_web/explanation",
-            new Explanation("shop_web.2", "running", "It is in service.", [], [Scored("node-1", "0") with { HasTask = true }, Scored("w2", "11"), new("w3", false, ["drained"])], [], null),
+            new Explanation("shop_web.2", "running", "It is in service.", [], [CreateFitResult("node-1", "0") with { HasTask = true }, CreateFitResult("w2", "11"), new("w3", false, ["drained"])], [], null),
             ApiJsonContext.Default.Explanation);
 
         var result = await new CliRun(server).RunAsync("explain", "shop_web");

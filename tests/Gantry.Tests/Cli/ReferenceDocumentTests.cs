@@ -13,15 +13,15 @@ public sealed class ReferenceDocumentTests
 {
     private const string Notice = "Generated: run ReferenceDocumentTests with UPDATE=1.";
 
-    private readonly RootCommand _root = CommandTree.Create(new CliRun().EnvironmentOf(Stream.Null, Stream.Null), MachineCommands.AddTo, new CompletionNameProvider());
+    private readonly RootCommand _root = CommandTree.Create(new CliRun().CreateEnvironment(Stream.Null, Stream.Null), MachineCommands.AddTo, new CompletionNameProvider());
 
     [Fact]
     public void Every_example_is_a_valid_command_line() =>
         Assert.All(Flatten(_root).SelectMany(CommandExamples.Find), example =>
         {
-            var parsed = _root.Parse(ExecArgumentSplitter.Separated(example.Split(' ')[1..]));
+            var parsed = _root.Parse(ExecArgumentSplitter.InsertSeparator(example.Split(' ')[1..]));
             Assert.Empty(parsed.Errors);
-            Assert.Null(CommandLineErrorReporter.OfUnknownOption(parsed));
+            Assert.Null(CommandLineErrorReporter.DetectUnknownOption(parsed));
         });
 
     [Fact]

@@ -28,9 +28,9 @@ public sealed class SecretFileReaderTests : IDisposable
         var bundle = (await GatherAsync()).Bundle;
 
         Assert.Equal(["./conf/app.conf", "./key.bin"], bundle.Files.Select(f => f.Path));
-        Assert.Equal("listen = ä\n", Encoding.UTF8.GetString(bundle.Files[0].Bytes()));
+        Assert.Equal("listen = ä\n", Encoding.UTF8.GetString(bundle.Files[0].GetBytes()));
         Assert.Equal(("listen = ä\n", false), (bundle.Files[0].Content, bundle.Files[0].IsBase64));
-        Assert.Equal(key, bundle.Files[1].Bytes());
+        Assert.Equal(key, bundle.Files[1].GetBytes());
         Assert.Equal(["KIND=app", "SET=s", "TOKEN=t"], bundle.Variables.Select(v => $"{v.Key}={v.Value}").Order(StringComparer.Ordinal));
     }
 
@@ -64,6 +64,6 @@ public sealed class SecretFileReaderTests : IDisposable
     private Task<GatheredComposeBundle> GatherAsync(string folder = ".", bool allowsOutside = false)
     {
         var run = new CliRun(home: Path.Combine(_project.Path, folder)) { ["KIND"] = "app", ["SET"] = "s", ["TOKEN"] = "t", ["OTHER"] = "o" };
-        return new ComposeBundleGatherer(run.EnvironmentOf(Stream.Null, Stream.Null)).GatherWholeAsync(new([], [], [], "shop", null, allowsOutside), TestContext.Current.CancellationToken);
+        return new ComposeBundleGatherer(run.CreateEnvironment(Stream.Null, Stream.Null)).GatherWholeAsync(new([], [], [], "shop", null, allowsOutside), TestContext.Current.CancellationToken);
     }
 }

@@ -20,7 +20,7 @@ public sealed class ServiceUpdateLoginTests
 
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
         var login = Assert.Single(LoginsIn(server).EnumerateArray());
-        Assert.Equal((host, "ana", "secret"), (Text(login, "host"), Text(login, "username"), Text(login, "password")));
+        Assert.Equal((host, "ana", "secret"), (GetString(login, "host"), GetString(login, "username"), GetString(login, "password")));
     }
 
     [Theory]
@@ -55,5 +55,5 @@ public sealed class ServiceUpdateLoginTests
         return body.TryGetProperty("registryLogins", out var logins) ? logins : default;
     }
 
-    private static string Text(JsonElement item, string name) => item.GetProperty(name).GetString()!;
+    private static string GetString(JsonElement item, string name) => item.GetProperty(name).GetString()!;
 }

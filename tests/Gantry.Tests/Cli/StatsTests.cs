@@ -74,7 +74,7 @@ public sealed class StatsTests
     [InlineData(1, "▁▂", 0.01, 0.1)]
     [InlineData(1, "")]
     public void A_chart_is_as_high_as_its_highest_value_but_keeps_noise_flat(double least, string expected, params double?[] values) =>
-        Assert.Equal(expected, Sparkline.Text(values, least));
+        Assert.Equal(expected, Sparkline.Render(values, least));
 
     private static ScriptedServer Server() => new ScriptedServer().Json("GET /v1/usage/services", Canned.List(Web, Idle), ApiJsonContext.Default.ListResponseServiceResourceUsage);
 }

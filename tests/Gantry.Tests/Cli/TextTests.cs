@@ -19,7 +19,7 @@ public sealed class TextTests
     [InlineData("end\u001b[", "end")]
     [InlineData("end\u001b", "end")]
     [InlineData("a\u009b31mb", "ab")]
-    public void Nothing_that_steers_a_terminal_is_left(string text, string expected) => Assert.Equal(expected, TerminalTextSanitizer.Of(text));
+    public void Nothing_that_steers_a_terminal_is_left(string text, string expected) => Assert.Equal(expected, TerminalTextSanitizer.Sanitize(text));
 
     [Theory]
     [InlineData(0.5, "Less than a second")]
@@ -33,13 +33,13 @@ public sealed class TextTests
     [InlineData(172_801, "2 days")]
     [InlineData(86_400 * 20, "2 weeks")]
     public void Ages_are_said_as_docker_says_them(double seconds, string expected) =>
-        Assert.Equal(expected, AgeFormatter.Text(TimeSpan.FromSeconds(seconds)));
+        Assert.Equal(expected, AgeFormatter.Format(TimeSpan.FromSeconds(seconds)));
 
     [Theory]
     [InlineData(0, "0B")]
     [InlineData(512L << 20, "512MiB")]
     [InlineData(2_087_354_106, "1.94GiB")]
-    public void Sizes_have_three_digits(long bytes, string expected) => Assert.Equal(expected, ByteSizeFormatter.Text(bytes));
+    public void Sizes_have_three_digits(long bytes, string expected) => Assert.Equal(expected, ByteSizeFormatter.Format(bytes));
 
     [Theory]
     [InlineData("90s", 90)]
@@ -64,7 +64,7 @@ public sealed class TextTests
     [InlineData("2029-06-01T12:00:00+02:00", "2029-06-01T10:00:00.0000000Z")]
     [InlineData("1700000000", "2023-11-14T22:13:20.0000000Z")]
     public void Points_in_time_are_absolute(string text, string expected) =>
-        Assert.Equal(expected, TimeOptionParser.PointInTime("--since", text, Canned.Now));
+        Assert.Equal(expected, TimeOptionParser.ParsePointInTime("--since", text, Canned.Now));
 
     [Theory]
     [InlineData("https://a.example", "https://a.example:4000")]

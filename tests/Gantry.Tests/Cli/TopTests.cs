@@ -12,7 +12,7 @@ public sealed class TopTests
     [Fact]
     public async Task Nodes_that_do_not_answer_are_named_and_the_rest_is_shown()
     {
-        await using var server = ServerOf([Known], Away, new NodeQueryFailure("m4", "Node m4 has no worker."));
+        await using var server = CreateServer([Known], Away, new NodeQueryFailure("m4", "Node m4 has no worker."));
 
         var result = await new CliRun(server).RunAsync("top", "-q");
 
@@ -24,7 +24,7 @@ public sealed class TopTests
     [Fact]
     public async Task Json_has_them_too()
     {
-        await using var server = ServerOf([Known], Away);
+        await using var server = CreateServer([Known], Away);
 
         var result = await new CliRun(server).RunAsync("top", "-o", "json");
 
@@ -37,7 +37,7 @@ public sealed class TopTests
     [Fact]
     public async Task Usage_of_which_nothing_is_there_is_an_error()
     {
-        await using var server = ServerOf([], Away);
+        await using var server = CreateServer([], Away);
 
         Assert.Equal(1, (await new CliRun(server).RunAsync("top")).ExitCode);
     }
@@ -45,7 +45,7 @@ public sealed class TopTests
     [Fact]
     public async Task Where_nothing_is_missing_nothing_is_said_of_it()
     {
-        await using var server = ServerOf([Known]);
+        await using var server = CreateServer([Known]);
 
         var result = await new CliRun(server).RunAsync("top", "-o", "json");
 
@@ -53,6 +53,6 @@ public sealed class TopTests
         Assert.DoesNotContain("missing", result.Out, StringComparison.Ordinal);
     }
 
-    private static ScriptedServer ServerOf(TaskResourceUsage[] usages, params NodeQueryFailure[] missing) => new ScriptedServer().Json(
+    private static ScriptedServer CreateServer(TaskResourceUsage[] usages, params NodeQueryFailure[] missing) => new ScriptedServer().Json(
         "GET /v1/usage/tasks", new ListResponse<TaskResourceUsage>(usages, "1.7") { Missing = missing.Length > 0 ? missing : null }, ApiJsonContext.Default.ListResponseTaskResourceUsage);
 }

@@ -15,7 +15,7 @@ public sealed class WatchOptionTests
     [Fact]
     public async Task Tasks_get_a_row_for_each_change_and_a_line_for_each_that_is_gone()
     {
-        await using var server = TasksOf("GET /v1/tasks?stack=shop&previous=true");
+        await using var server = CreateTaskServer("GET /v1/tasks?stack=shop&previous=true");
 
         var result = await new CliRun(server).RunAsync("ps", "shop", "--watch");
 
@@ -36,7 +36,7 @@ public sealed class WatchOptionTests
     [InlineData("task inspect shop_web.1 --watch", "put aaaaaaaaaaaaaaaa", "removed aaaaaaaaaaaaaaaa")]
     public async Task In_json_only_those_that_are_wanted_are_told_of_to_their_end(string line, params string[] expected)
     {
-        await using var server = TasksOf("GET /v1/tasks?stack=shop&previous=true", "GET /v1/tasks?all=true");
+        await using var server = CreateTaskServer("GET /v1/tasks?stack=shop&previous=true", "GET /v1/tasks?all=true");
         server.Json("GET /v1/tasks/shop_web.1", First, ApiJsonContext.Default.TaskItem);
 
         var result = await new CliRun(server).RunAsync(line.Split(' '));
@@ -51,7 +51,7 @@ public sealed class WatchOptionTests
     {
         await using var server = new ScriptedServer();
         var drained = Canned.Node("node-1") with { Availability = Gantry.Model.Nodes.NodeAvailability.Drain };
-        Watched(server, "GET /v1/nodes", [Canned.Node("node-1")], [(drained.Id.ToString(), drained)], ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem);
+        ScriptWatch(server, "GET /v1/nodes", [Canned.Node("node-1")], [(drained.Id.ToString(), drained)], ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem);
         server.Json("GET /v1/nodes/node-1", Canned.Node("node-1"), ApiJsonContext.Default.NodeItem);
 
         Assert.Equal("Active\nDrain\n", (await new CliRun(server).RunAsync("node", "ls", "-w", "--format", "{{.Availability}}")).Out);
@@ -63,7 +63,7 @@ public sealed class WatchOptionTests
     {
         await using var server = new ScriptedServer();
         var through = Canned.Progress(DeploymentState.Succeeded, 3);
-        Watched(
+        ScriptWatch(
             server, "GET /v1/deployments?stack=shop", [Canned.Progress(DeploymentState.Running, 1)], [(through.Id.ToString(), through)],
             ApiJsonContext.Default.ListResponseDeployment, ApiJsonContext.Default.WatchEventDeployment);
 
@@ -81,7 +81,7 @@ public sealed class WatchOptionTests
     {
         await using var server = new ScriptedServer();
         var other = Canned.Service("db") with { Id = Gantry.Model.Ids.ServiceId.Parse("tttttttttttttttt") };
-        Watched(server, "GET /v1/services", [Canned.Service(), other], [("tttttttttttttttt", other)], ApiJsonContext.Default.ListResponseServiceItem, ApiJsonContext.Default.WatchEventServiceItem);
+        ScriptWatch(server, "GET /v1/services", [Canned.Service(), other], [("tttttttttttttttt", other)], ApiJsonContext.Default.ListResponseServiceItem, ApiJsonContext.Default.WatchEventServiceItem);
         server.Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
             .Problem("GET /v1/services/nosuch", 404, "not_found", "There is no service 'nosuch'.");
 
@@ -90,12 +90,12 @@ public sealed class WatchOptionTests
         Assert.Equal((12, "shop_web\n", "error: There is no service 'nosuch'.\n"), (result.ExitCode, result.Out, result.Error));
     }
 
-    private static ScriptedServer TasksOf(params string[] calls)
+    private static ScriptedServer CreateTaskServer(params string[] calls)
     {
         var server = new ScriptedServer();
         foreach (var call in calls)
         {
-            Watched(
+            ScriptWatch(
                 server, call, [First], [(Second.Id.ToString(), Second), (First.Id.ToString(), null)],
                 ApiJsonContext.Default.ListResponseTaskItem, ApiJsonContext.Default.WatchEventTaskItem);
         }
@@ -103,7 +103,7 @@ public sealed class WatchOptionTests
         return server;
     }
 
-    private static void Watched<T>(
+    private static void ScriptWatch<T>(
         ScriptedServer server, string call, T[] first, (string Id, T? Item)[] changes, JsonTypeInfo<ListResponse<T>> list, JsonTypeInfo<WatchEvent<T>> change)
         where T : class
     {

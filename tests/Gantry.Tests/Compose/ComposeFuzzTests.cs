@@ -32,7 +32,7 @@ public sealed class ComposeFuzzTests
         for (var i = 0; i < Count && failures.Count < mostTold; i++)
         {
             var text = Damage(seeds[random.Next(seeds.Count)], seeds, random);
-            var bundle = BundleOf(text, seeds, random);
+            var bundle = CreateBundle(text, seeds, random);
             try
             {
                 Check(bundle);
@@ -53,7 +53,7 @@ public sealed class ComposeFuzzTests
         var result = ComposeReader.Read("s", bundle);
         ComposeProblemFormatter.Write(result.Problems(), bundle);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, MaxAllocatedBytes);
-        ComposeFileReferences.Of(bundle.ComposeFiles, bundle.Variables);
+        ComposeFileReferences.Collect(bundle.ComposeFiles, bundle.Variables);
         MergedComposeProject.Read("s", bundle, interpolates: false, out _)?.Write(ComposeOutputFormat.Yaml);
 
         if (result is not ComposeReadResult.ValidStack accepted)
@@ -64,7 +64,7 @@ public sealed class ComposeFuzzTests
     }
 
     // Other files of the project are damaged, too, and the text names them.
-    private static Bundle BundleOf(string text, List<string> seeds, Random random)
+    private static Bundle CreateBundle(string text, List<string> seeds, Random random)
     {
         var bundle = ComposeText.Bundle(text);
         if (random.Next(4) > 0)

@@ -33,9 +33,9 @@ public sealed class ComposeKeyTests
     [MemberData(nameof(Table))]
     public void An_accepted_key_reaches_the_model(string key, string written, string held)
     {
-        var model = JsonWithoutDefaults.Write(Read(written).Accepted());
+        var model = JsonWithoutDefaults.Write(Read(written).AssertAccepted());
 
-        var without = JsonWithoutDefaults.Write(Read("").Accepted());
+        var without = JsonWithoutDefaults.Write(Read("").AssertAccepted());
         if (held.StartsWith(Not, StringComparison.Ordinal))
             (model, without, held) = (without, model, held[Not.Length..]);
         Assert.Contains(held, model, StringComparison.Ordinal);
@@ -47,24 +47,24 @@ public sealed class ComposeKeyTests
     [MemberData(nameof(Table))]
     public void What_config_writes_reads_as_the_same_stack(string key, string written, string held)
     {
-        var stack = Read(written).Accepted();
+        var stack = Read(written).AssertAccepted();
         Assert.NotEqual(key, held);
 
         foreach (var format in new[] { ComposeOutputFormat.Yaml, ComposeOutputFormat.Json })
         {
-            var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, format))).Accepted();
+            var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, format))).AssertAccepted();
             Assert.Equal(JsonWithoutDefaults.Write(stack), JsonWithoutDefaults.Write(again));
         }
     }
 
-    public static IEnumerable<string> Texts() => ComposeKeyRows.All.Select(r => Text(r.Written));
+    public static IEnumerable<string> Texts() => ComposeKeyRows.All.Select(r => BuildCompose(r.Written));
 
-    private static ComposeReadResult Read(string written) => ComposeReader.Read("s", ComposeText.Bundle(Text(written)) with
+    private static ComposeReadResult Read(string written) => ComposeReader.Read("s", ComposeText.Bundle(BuildCompose(written)) with
     {
         Files = [new BundleFile("web.env", "FROM_FILE=1\n"), new BundleFile("raw.env", "RAW=\"$X\"\n"), new BundleFile("base/base.yaml", "services: {b: {image: b, user: from-base}}"), new BundleFile("base/env.yaml", "services: {b: {image: b, user: '${FROM_FILE-}', volumes: ['./data:/d']}}")],
     });
 
-    private static string Text(string written)
+    private static string BuildCompose(string written)
     {
         var lines = written.Split('\n');
         var service = lines.Where(l => !l.StartsWith("FILE ", StringComparison.Ordinal)).Select(l => "    " + l);

@@ -24,7 +24,7 @@ public sealed class ComposeReaderTests
                 healthcheck:
                   test: wget -q -O - http://localhost/
                   interval: 1s
-            """).Accepted();
+            """).AssertAccepted();
 
         var web = Assert.Single(stack.Services);
         Assert.Equal("s", stack.Name);
@@ -66,7 +66,7 @@ public sealed class ComposeReaderTests
         var text = (written is null ? "" : $"name: {written}\n") + "services: {web: {image: a, environment: {P: $COMPOSE_PROJECT_NAME}}}";
         var bundle = ComposeText.Bundle(text, new Dictionary<string, string> { ["N"] = "value" }) with { ProjectDirectory = folder };
 
-        var stack = ComposeReader.Read(given, bundle).Accepted();
+        var stack = ComposeReader.Read(given, bundle).AssertAccepted();
 
         Assert.Equal(expected, stack.Name);
         Assert.Equal(expected, stack.Services[0].Container.Environment["P"]);

@@ -16,7 +16,7 @@ internal static class ComposeText
         return ComposeReader.Read("s", Bundle("") with { ComposeFiles = [.. files] });
     }
 
-    public static StackSpec Accepted(this ComposeReadResult result) => result switch
+    public static StackSpec AssertAccepted(this ComposeReadResult result) => result switch
     {
         ComposeReadResult.ValidStack accepted => accepted.Stack,
         ComposeReadResult.ValidationFailure refused => throw new Xunit.Sdk.XunitException(string.Join("\n", refused.Problems)),
@@ -30,7 +30,7 @@ internal static class ComposeText
         _ => throw new InvalidOperationException(),
     };
 
-    public static ServiceSpec Service(this ComposeReadResult result, string name = "web") => result.Accepted().Services.Single(s => s.Name == name);
+    public static ServiceSpec Service(this ComposeReadResult result, string name = "web") => result.AssertAccepted().Services.Single(s => s.Name == name);
 
     /// <summary>The reading of a file with one service, <c>web</c>, and these lines in it.</summary>
     public static ComposeReadResult Web(string lines) =>

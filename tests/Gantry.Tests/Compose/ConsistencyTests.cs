@@ -216,7 +216,7 @@ public sealed class ConsistencyTests
         var result = ComposeReader.Read("s", ComposeText.Bundle(text) with { Profiles = [profile] });
 
         if (code is null)
-            Assert.Equal(services, string.Join(',', result.Accepted().Services.Select(s => s.Name)));
+            Assert.Equal(services, string.Join(',', result.AssertAccepted().Services.Select(s => s.Name)));
         else
             Assert.Contains(result.Problems(), p => p.Code == code);
     }
@@ -265,7 +265,7 @@ public sealed class ConsistencyTests
     {
         const string text = "services: {web: {image: '${I:-a}', env_file: ['$ENV.env', {path: b.env, required: false}], environment: [PASS, SET=1], volumes: ['~/x:/y']}}";
 
-        var needs = ComposeFileReferences.Of([new("f", text)], new Dictionary<string, string> { ["ENV"] = "prod" });
+        var needs = ComposeFileReferences.Collect([new("f", text)], new Dictionary<string, string> { ["ENV"] = "prod" });
 
         Assert.Equal(["ENV", "HOME", "I", "PASS"], needs.Variables);
         Assert.Equal([new ReferencedFile("prod.env", true, ReferencedFileKind.EnvFile), new ReferencedFile("b.env", false, ReferencedFileKind.EnvFile)], needs.Files);

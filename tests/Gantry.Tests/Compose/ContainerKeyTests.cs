@@ -128,10 +128,10 @@ public sealed class ContainerKeyTests
     [InlineData("every_1d12h", PullPolicy.Missing, 36)]
     public void An_image_is_pulled_when_its_policy_says(string written, PullPolicy policy, int? hours)
     {
-        var stack = ComposeText.Web($"pull_policy: {written}\nbuild: .").Accepted();
+        var stack = ComposeText.Web($"pull_policy: {written}\nbuild: .").AssertAccepted();
 
         var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml)));
-        Assert.All([stack, again.Accepted()], s => Assert.Equal(
+        Assert.All([stack, again.AssertAccepted()], s => Assert.Equal(
             (policy, hours is { } h ? TimeSpan.FromHours(h) : (TimeSpan?)null),
             (s.Services[0].Container.PullPolicy, s.Services[0].Container.PullAfter)));
     }
@@ -141,7 +141,7 @@ public sealed class ContainerKeyTests
     [InlineData("none")]
     public void A_service_on_no_network_of_the_cluster_publishes_nothing(string mode)
     {
-        var stack = ComposeText.Web($"network_mode: {mode}\nports: ['80:80', {{target: 81, published: 81, mode: host}}]").Accepted();
+        var stack = ComposeText.Web($"network_mode: {mode}\nports: ['80:80', {{target: 81, published: 81, mode: host}}]").AssertAccepted();
 
         var web = Assert.Single(stack.Services);
         Assert.Equal(mode, web.Container.Namespaces?.Network);
@@ -156,9 +156,9 @@ public sealed class ContainerKeyTests
     [InlineData("ports: [{target: 80, published: 8000-9000, protocol: udp, host_ip: 127.0.0.1}]")]
     public void One_port_of_a_range_is_published(string written)
     {
-        var stack = ComposeText.Web(written).Accepted();
+        var stack = ComposeText.Web(written).AssertAccepted();
 
-        var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))).Accepted();
+        var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))).AssertAccepted();
         Assert.All([stack, again], s => Assert.Equal(
             [new PublishedPort(80, 0, "udp", HostIp: "127.0.0.1") { ChosenFrom = new PublishedPortRange(8000, 9000) }], s.Services[0].Ports));
     }
@@ -226,7 +226,7 @@ public sealed class ContainerKeyTests
     [Fact]
     public void A_sidecar_has_as_many_replicas_as_the_service_that_it_runs_beside()
     {
-        var stack = ComposeText.Read("services: {web: {image: a, ipc: 'service:db'}, db: {image: a, deploy: {replicas: 3}}}").Accepted();
+        var stack = ComposeText.Read("services: {web: {image: a, ipc: 'service:db'}, db: {image: a, deploy: {replicas: 3}}}").AssertAccepted();
 
         Assert.Equal([("db", 3, "shareable"), ("web", 3, "service:db")], stack.Services.Select(s => (s.Name, s.Replicas, s.Container.Namespaces!.Ipc)));
     }

@@ -47,12 +47,12 @@ internal sealed class Corpus(string root)
         }
 
         BundleFile[] compose = [new BundleFile(Path.GetFileName(path), File.ReadAllText(Path.Combine(root, path)))];
-        var files = ComposeFileReferences.Of(compose, variables).Files
+        var files = ComposeFileReferences.Collect(compose, variables).Files
             .Where(f => !Path.IsPathRooted(f.Path) && File.Exists(Path.Combine(folder, f.Path)))
             .Select(f => new BundleFile(f.Path, File.ReadAllText(Path.Combine(folder, f.Path))));
-        return new Bundle(compose, [.. files], variables, ["*"]) { ProjectDirectory = ProjectOf(path) };
+        return new Bundle(compose, [.. files], variables, ["*"]) { ProjectDirectory = GetProject(path) };
     }
 
     // `files/OWNER/REPOSITORY/FOLDER/FILE`: the repository is /BASE in the expected outputs.
-    private static string ProjectOf(string path) => string.Join('/', path.Split('/').Skip(3).SkipLast(1).Prepend("/BASE"));
+    private static string GetProject(string path) => string.Join('/', path.Split('/').Skip(3).SkipLast(1).Prepend("/BASE"));
 }

@@ -12,7 +12,7 @@ public sealed class CurrentComposeTests
         var stack = ComposeText.Read("""
             services: {web: {image: a, networks: {a: {aliases: [x]}, b: {aliases: [y], ipv4_address: 10.9.0.5}}}}
             networks: {a: {external: true, name: shared}, b: {external: true, name: shared}}
-            """).Accepted();
+            """).AssertAccepted();
 
         var joined = Assert.Single(ComposeText.Read(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml)).Service().Container.Networks);
 

@@ -80,7 +80,7 @@ public sealed class DotenvParserTests
 
     [Fact]
     public void Names_what_a_file_needs_from_outside() =>
-        Assert.Equal(["B", "C", "LONE"], DotenvParser.VariableNames("A=${B:-$C}\nLONE\n# X\n"));
+        Assert.Equal(["B", "C", "LONE"], DotenvParser.FindVariableNames("A=${B:-$C}\nLONE\n# X\n"));
 
     private static string? Outside(string name) => name == "OUTER" ? "outside" : null;
 }

@@ -42,8 +42,8 @@ public sealed class ExtendsTests
 
         Assert.Equal(["/project/y", "/project/sub/x", "/abs"], web.Mounts.Select(m => m.Source));
         Assert.Equal(["B", "D"], web.Environment.Keys);
-        Assert.Equal(["sub/base.yaml"], ComposeFileReferences.Of(bundle.ComposeFiles, bundle.Variables).Files.Select(f => HostPathOf(f.Path)));
-        Assert.Equal(["sub/b.env", "other/deep.yaml"], ComposeFileReferences.OfBase(bundle.Files[0], bundle.Variables).Files.Select(f => f.Path));
+        Assert.Equal(["sub/base.yaml"], ComposeFileReferences.Collect(bundle.ComposeFiles, bundle.Variables).Files.Select(f => GetHostPath(f.Path)));
+        Assert.Equal(["sub/b.env", "other/deep.yaml"], ComposeFileReferences.CollectFromBase(bundle.Files[0], bundle.Variables).Files.Select(f => f.Path));
     }
 
     [Theory]
@@ -86,5 +86,5 @@ public sealed class ExtendsTests
         Assert.Contains(result.Problems(), p => p.Code == "yaml_too_large");
     }
 
-    private static string HostPathOf(string path) => path.Replace("./", "", StringComparison.Ordinal);
+    private static string GetHostPath(string path) => path.Replace("./", "", StringComparison.Ordinal);
 }

@@ -94,7 +94,7 @@ public sealed class HostileFileTests
         foreach (var text in texts)
         {
             var bundle = ComposeText.Bundle(text, new Dictionary<string, string> { ["HOME"] = "/home/me" }) with { Files = [new("f.yaml", $"services: {{web: {{image: a, volumes: ['{source}:/d']}}}}")] };
-            var stack = ComposeReader.Read("s", bundle).Accepted();
+            var stack = ComposeReader.Read("s", bundle).AssertAccepted();
 
             Assert.Equal(path, stack.Volumes.SingleOrDefault()?.Options["device"] ?? stack.Services.Single(s => s.Name == "web").Container.Mounts.Single().Source);
         }
@@ -108,7 +108,7 @@ public sealed class HostileFileTests
             Files = [new("sub/c.yaml", "services: {web: {image: a, volumes: ['v:/d', 'n:/n']}}\nvolumes: {v: {driver_opts: {type: none, o: bind, device: ./data}}, n: {driver_opts: {type: nfs, o: 'addr=x', device: ':/data'}}}")],
         };
 
-        Assert.Equal([":/data", "/project/sub/data"], ComposeReader.Read("s", bundle).Accepted().Volumes.Select(v => v.Options["device"]));
+        Assert.Equal([":/data", "/project/sub/data"], ComposeReader.Read("s", bundle).AssertAccepted().Volumes.Select(v => v.Options["device"]));
     }
 
     [Theory]
@@ -131,8 +131,8 @@ public sealed class HostileFileTests
         foreach (var text in texts)
         {
             var bundle = ComposeText.Bundle(text) with { Files = [new("f", $"services: {{web: {{image: a, {line}}}}}")] };
-            var stack = ComposeReader.Read("s", bundle).Accepted();
-            var again = ComposeReader.Read("s", ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))).Accepted();
+            var stack = ComposeReader.Read("s", bundle).AssertAccepted();
+            var again = ComposeReader.Read("s", ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))).AssertAccepted();
 
             foreach (var service in stack.Services.Concat(again.Services).Where(s => s.Name == "web"))
                 Assert.All(service.Ports.Concat(service.Container.HostPorts), p => Assert.Equal(address, p.HostIp));

@@ -24,7 +24,7 @@ public sealed class IncludeTests
                 """),
             new("db/db.env", "A=1"),
             new("db/base/base.yaml", "services: {base: {user: u, volumes: ['./b:/b']}}"),
-            new("cache/cache.yaml", "services: {cache: {image: c, volumes: ['./c:/c']}}")).Accepted();
+            new("cache/cache.yaml", "services: {cache: {image: c, volumes: ['./c:/c']}}")).AssertAccepted();
 
         Assert.Equal(["cache", "db", "web"], stack.Services.Select(s => s.Name));
         var db = stack.Services[1].Container;
@@ -86,7 +86,7 @@ public sealed class IncludeTests
             new("b/b.yaml", "include: [../common.yaml]\nservices: {b: {image: i}}"),
             new("common.yaml", "services: {common: {image: i, volumes: ['./x:/x', 'v:/v']}}\nvolumes: {v: }"));
 
-        Assert.Equal(["a", "b", "common"], result.Accepted().Services.Select(s => s.Name));
+        Assert.Equal(["a", "b", "common"], result.AssertAccepted().Services.Select(s => s.Name));
         Assert.Empty(result.Problems());
     }
 

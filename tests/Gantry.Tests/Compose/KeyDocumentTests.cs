@@ -8,7 +8,7 @@ public sealed class KeyDocumentTests
 {
     // KEY: TEXT
     private static readonly Dictionary<string, string> Texts =
-        File.ReadLines(Beside("KeyTexts.txt")).Select(l => l.Split(": ", 2)).ToDictionary(l => l[0], l => l[1], StringComparer.Ordinal);
+        File.ReadLines(GetSiblingPath("KeyTexts.txt")).Select(l => l.Split(": ", 2)).ToDictionary(l => l[0], l => l[1], StringComparer.Ordinal);
 
     [Fact]
     public void Every_key_has_a_text_and_no_other_has() =>
@@ -18,12 +18,12 @@ public sealed class KeyDocumentTests
 
     [Fact]
     public void Every_refused_key_says_what_to_do_instead() =>
-        Assert.Equal([], SupportedComposeKeys.Tables.SelectMany(t => t.Refused.Where(k => UnsupportedKeys.HintFor(t.Place, k) is null).Select(k => $"{t.Place}.{k}")));
+        Assert.Equal([], SupportedComposeKeys.Tables.SelectMany(t => t.Refused.Where(k => UnsupportedKeys.FindHint(t.Place, k) is null).Select(k => $"{t.Place}.{k}")));
 
     [Fact]
     public void The_document_is_what_the_tests_know()
     {
-        var path = Path.Combine(Beside(".."), "..", "..", "docs", "compose.md");
+        var path = Path.Combine(GetSiblingPath(".."), "..", "..", "docs", "compose.md");
         var document = new KeyDocument(Texts).ToString();
         if (Environment.GetEnvironmentVariable("UPDATE") == "1")
             File.WriteAllText(path, document);
@@ -31,5 +31,5 @@ public sealed class KeyDocumentTests
         Assert.Equal(document, File.ReadAllText(path));
     }
 
-    private static string Beside(string name, [CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, name);
+    private static string GetSiblingPath(string name, [CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, name);
 }

@@ -47,9 +47,9 @@ public sealed class LoadingRuleTests
         var result = ComposeText.Read("services: {web: {image: a, networks: [n]}}\nnetworks: {n: {external: true, driver: overlay, attachable: true}}");
 
         Assert.Equal(["'driver'", "'attachable'"], result.Problems().Where(p => p.Code == "external_conflict").Select(p => p.Message.Split(' ')[4]));
-        Assert.True(Assert.Single(result.Accepted().Networks).External);
-        Assert.Contains(ComposeText.Read("services: {web: {image: a, secrets: [k]}}\nsecrets: {k: {external: true, labels: {a: b}}}").Accepted().Secrets, s => s.External);
-        Assert.Contains(ComposeText.Read("services: {web: {image: a, configs: [k]}}\nconfigs: {k: {external: true, file: x}}").Accepted().Configs, c => c.External);
+        Assert.True(Assert.Single(result.AssertAccepted().Networks).External);
+        Assert.Contains(ComposeText.Read("services: {web: {image: a, secrets: [k]}}\nsecrets: {k: {external: true, labels: {a: b}}}").AssertAccepted().Secrets, s => s.External);
+        Assert.Contains(ComposeText.Read("services: {web: {image: a, configs: [k]}}\nconfigs: {k: {external: true, file: x}}").AssertAccepted().Configs, c => c.External);
         Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read("services: {web: {image: a}}\nvolumes: {v: {external: true, driver: local}}"));
     }
 
@@ -60,7 +60,7 @@ public sealed class LoadingRuleTests
         var plain = ComposeText.Read(Web + "networks: {n: {driver: overlay, attachable: true}}");
         var tuned = ComposeText.Read(Web + "networks: {n: {driver_opts: {encrypted: '', com.docker.network.driver.overlay.vxlanid_list: 4098, com.docker.network.driver.mtu: 1200}, driver: overlay}}");
 
-        Assert.True(Assert.Single(plain.Accepted().Networks).SpansNodes);
+        Assert.True(Assert.Single(plain.AssertAccepted().Networks).SpansNodes);
         Assert.Empty(plain.Problems());
         Assert.Equal(["no_effect", "no_effect"], tuned.Problems().Select(p => p.Code));
     }
@@ -72,7 +72,7 @@ public sealed class LoadingRuleTests
     [InlineData("{type: nfs, o: 'addr=10.0.0.1', device: ':/data'}", ":/data")]
     public void The_device_of_a_local_bind_volume_is_a_path_from_the_project_folder(string options, string device)
     {
-        var stack = ComposeText.Read($"services: {{web: {{image: a, volumes: ['v:/v']}}}}\nvolumes: {{v: {{driver: local, driver_opts: {options}}}}}").Accepted();
+        var stack = ComposeText.Read($"services: {{web: {{image: a, volumes: ['v:/v']}}}}\nvolumes: {{v: {{driver: local, driver_opts: {options}}}}}").AssertAccepted();
 
         Assert.Equal(device, Assert.Single(stack.Volumes).Options["device"]);
     }
@@ -114,7 +114,7 @@ public sealed class LoadingRuleTests
     {
         var (texts, files) = (new ParsedYamlCache(), ComposeText.Bundle("services: [").ComposeFiles);
 
-        Assert.Empty(ComposeFileReferences.Of(files, new Dictionary<string, string>(), texts).Files);
+        Assert.Empty(ComposeFileReferences.Collect(files, new Dictionary<string, string>(), texts).Files);
         Assert.Contains(ComposeReader.Read("s", ComposeText.Bundle("") with { ComposeFiles = files }, texts).Problems(), p => p.Code == "yaml_syntax");
     }
 }

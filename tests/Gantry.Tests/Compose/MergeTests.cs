@@ -21,8 +21,8 @@ public sealed class MergeTests
         {
             count++;
             var yaml = test.GetProperty("yaml").EnumerateArray().Select(y => y.GetString()!).ToArray();
-            var merged = Shown(Merged(yaml[0], yaml[1]));
-            var expected = Shown(Merged(yaml[2]));
+            var merged = Format(Merge(yaml[0], yaml[1]));
+            var expected = Format(Merge(yaml[2]));
             if (merged != expected)
                 wrong.Append(test.GetProperty("test").GetString()).Append(":\n--- is\n").Append(merged).Append("\n--- should be\n").Append(expected).Append('\n');
         }
@@ -54,14 +54,14 @@ public sealed class MergeTests
     [InlineData("ports: ['80:80']", "ports: !override ['81:81']", "ports: ['81:81']")]
     [InlineData("user: a", "user: !reset null", "")]
     public void Merges_services(string earlier, string later, string expected) =>
-        Assert.Equal(Shown(Merged(Service(expected))), Shown(Merged(Service(earlier), Service(later))));
+        Assert.Equal(Format(Merge(Service(expected))), Format(Merge(Service(earlier), Service(later))));
 
     [Fact]
     public void A_reset_takes_away_a_whole_service()
     {
-        var merged = Merged("services: {a: {image: x}, b: {image: y}}", "services: {a: !reset {}}");
+        var merged = Merge("services: {a: {image: x}, b: {image: y}}", "services: {a: !reset {}}");
 
-        Assert.Equal(Shown(Merged("services: {b: {image: y}}")), Shown(merged));
+        Assert.Equal(Format(Merge("services: {b: {image: y}}")), Format(merged));
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class MergeTests
 
     private static string Service(string lines) => lines.Length == 0 ? "services: {web: {image: i}}" : "services:\n  web:\n    image: i\n    " + lines;
 
-    private static YamlNode.Mapping Merged(params string[] texts)
+    private static YamlNode.Mapping Merge(params string[] texts)
     {
         var log = new ComposeProblemCollector();
         var merge = new YamlDocumentMerger(log);
@@ -91,23 +91,23 @@ public sealed class MergeTests
         foreach (var document in texts.SelectMany(t => YamlParser.Read("f", t, log)!))
         {
             var whole = new LongSyntaxStage(log).Apply((YamlNode.Mapping)document);
-            merged = merged is null ? merge.Alone(whole) : merge.Merge(merged, whole);
+            merged = merged is null ? merge.NormalizeDocument(whole) : merge.Merge(merged, whole);
         }
 
-        Assert.Equal([], log.InOrder([]).Where(p => p.Severity is ProblemSeverity.Error));
+        Assert.Equal([], log.ToSortedList([]).Where(p => p.Severity is ProblemSeverity.Error));
         return merged!;
     }
 
     // Which address of a host comes first says nothing; compose-go groups them by host.
-    private static string Shown(YamlMappingEntry entry) => entry is { Key: "extra_hosts", Value: YamlNode.Sequence list }
-        ? $"{entry.Key}: {Shown(list with { Items = [.. list.Items.OrderBy(i => (i as YamlNode.Scalar)?.Text, StringComparer.Ordinal)] })}"
-        : $"{entry.Key}: {Shown(entry.Value)}";
+    private static string Format(YamlMappingEntry entry) => entry is { Key: "extra_hosts", Value: YamlNode.Sequence list }
+        ? $"{entry.Key}: {Format(list with { Items = [.. list.Items.OrderBy(i => (i as YamlNode.Scalar)?.Text, StringComparer.Ordinal)] })}"
+        : $"{entry.Key}: {Format(entry.Value)}";
 
     // Members sorted: their order says nothing. Null and the empty list of a mapping's member stay apart.
-    private static string Shown(YamlNode node) => node switch
+    private static string Format(YamlNode node) => node switch
     {
-        YamlNode.Mapping map => "{" + string.Join(", ", map.Entries.OrderBy(e => e.Key, StringComparer.Ordinal).Select(Shown)) + "}",
-        YamlNode.Sequence list => "[" + string.Join(", ", list.Items.Select(Shown)) + "]",
+        YamlNode.Mapping map => "{" + string.Join(", ", map.Entries.OrderBy(e => e.Key, StringComparer.Ordinal).Select(Format)) + "}",
+        YamlNode.Sequence list => "[" + string.Join(", ", list.Items.Select(Format)) + "]",
         YamlNode.Scalar { Kind: ScalarKind.Null } => "null",
         YamlNode.Scalar scalar => JsonSerializer.Serialize(scalar.Text),
         _ => "",

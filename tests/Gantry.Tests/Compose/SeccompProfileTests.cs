@@ -16,12 +16,12 @@ public sealed class SeccompProfileTests
     [InlineData("seccomp:sub/../profile.json")]
     public void The_profile_of_a_file_is_handed_over_whole_and_on_one_line(string option)
     {
-        var stack = Read(option, Profile).Accepted();
+        var stack = Read(option, Profile).AssertAccepted();
 
         Assert.Equal(
             ["""seccomp={"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["mkdir"],"action":"SCMP_ACT_ERRNO"}]}"""],
             Assert.Single(stack.Services).Container.SecurityOpt);
-        var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))).Accepted();
+        var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))).AssertAccepted();
         Assert.Equal(stack.Services[0].Container.SecurityOpt, again.Services[0].Container.SecurityOpt);
     }
 

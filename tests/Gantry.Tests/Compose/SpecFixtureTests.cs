@@ -20,9 +20,9 @@ public sealed class SpecFixtureTests
         var text = await File.ReadAllTextAsync(Fixture(version, "compose.yaml"), Ct);
         var bundle = new Bundle([new BundleFile("compose.yaml", text)], [], new Dictionary<string, string>(), []) { ProjectDirectory = "/project" };
 
-        var stack = ComposeReader.Read(null, bundle).Accepted();
+        var stack = ComposeReader.Read(null, bundle).AssertAccepted();
 
-        var hashes = string.Concat(stack.Services.Select(s => $"{s.Name} container {CanonicalJson.HashOf(s.Container)} service {CanonicalJson.HashOf(s)}\n"));
+        var hashes = string.Concat(stack.Services.Select(s => $"{s.Name} container {CanonicalJson.ComputeHash(s.Container)} service {CanonicalJson.ComputeHash(s)}\n"));
         // A new version's hashes are written once, by UPDATE=1, and never again.
         if (Environment.GetEnvironmentVariable("UPDATE") == "1" && !File.Exists(Fixture(version, "hashes.txt")))
             await File.WriteAllTextAsync(Fixture(version, "hashes.txt"), hashes, Ct);

@@ -17,7 +17,7 @@ public sealed class SwarmTemplateTests
     [InlineData("{{.Node.Platform.OS}}/{{.Node.Platform.Architecture}} {{.Node.Hostname}} {{.Service.ID}}", "<Node.Platform.OS>/<Node.Platform.Architecture> <Node.Hostname> <Service.ID>")]
     public void Fills_in_what_names_one_of_Swarms_roots_and_nothing_else(string text, string filled)
     {
-        Assert.Null(SwarmPlaceholderExpander.FirstUnknown(text));
+        Assert.Null(SwarmPlaceholderExpander.FindFirstUnknown(text));
         Assert.Equal(filled, SwarmPlaceholderExpander.Fill(text, Values));
     }
 
@@ -30,7 +30,7 @@ public sealed class SwarmTemplateTests
     [InlineData("{{if .Task.Slot}}x{{end}}{{else}}", "{{else}}")]
     [InlineData("{{ .Task.Slot", "{{ .Task.Slot")]
     [InlineData("{{.Task}}", "{{.Task}}")]
-    public void Tells_what_it_cannot_fill_in(string text, string unknown) => Assert.Equal(unknown, SwarmPlaceholderExpander.FirstUnknown(text));
+    public void Tells_what_it_cannot_fill_in(string text, string unknown) => Assert.Equal(unknown, SwarmPlaceholderExpander.FindFirstUnknown(text));
 
     [Fact]
     public void Labels_of_the_service_are_filled_in_when_the_file_is_read()
@@ -72,7 +72,7 @@ public sealed class SwarmTemplateTests
 
         var values = Enumerable.Range(1, 3).Select(slot => SwarmPlaceholderExpander.Expand(text, new Dictionary<string, string> { [".Task.Slot"] = $"{slot}" }));
 
-        Assert.Null(SwarmPlaceholderExpander.FirstUnknown(text));
+        Assert.Null(SwarmPlaceholderExpander.FindFirstUnknown(text));
         Assert.Equal(expected, string.Join(' ', values));
     }
 

@@ -31,8 +31,8 @@ public sealed class TestCountingTests : IDisposable
 
     public TestCountingTests()
     {
-        Directory.CreateDirectory(In("plan"));
-        Directory.CreateDirectory(In("bin"));
+        Directory.CreateDirectory(GetPath("plan"));
+        Directory.CreateDirectory(GetPath("bin"));
         Script("bin/dotnet", Dotnet);
         Script("bin/actionlint", "#!/usr/bin/env bash\n[ ! -e plan/actionlint ]\n");
         Script("dev", "#!/usr/bin/env bash\nexit 0\n");
@@ -68,7 +68,7 @@ public sealed class TestCountingTests : IDisposable
     [Fact]
     public async Task Several_assemblies_in_one_report_are_added_up()
     {
-        await File.WriteAllTextAsync(In("plan/Gantry.Tests"), $"0\n{Assembly(3, 0, 0, 0)}{Assembly(4, 0, 0, 0)}", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(GetPath("plan/Gantry.Tests"), $"0\n{Assembly(3, 0, 0, 0)}{Assembly(4, 0, 0, 0)}", TestContext.Current.CancellationToken);
 
         Assert.Equal(("12 passed, 0 failed, 0 skipped", 0), await RunAsync());
     }
@@ -92,7 +92,7 @@ public sealed class TestCountingTests : IDisposable
     [Fact]
     public async Task A_tier_that_crashes_has_failed()
     {
-        await File.WriteAllTextAsync(In("plan/Gantry.ClusterTests"), "134\n", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(GetPath("plan/Gantry.ClusterTests"), "134\n", TestContext.Current.CancellationToken);
 
         Assert.Equal(("8 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
@@ -101,7 +101,7 @@ public sealed class TestCountingTests : IDisposable
     public async Task The_report_of_a_run_before_is_not_counted_for_a_tier_that_crashes()
     {
         await RunAsync();
-        await File.WriteAllTextAsync(In("plan/Gantry.ClusterTests"), "134\n", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(GetPath("plan/Gantry.ClusterTests"), "134\n", TestContext.Current.CancellationToken);
 
         Assert.Equal(("8 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
@@ -120,7 +120,7 @@ public sealed class TestCountingTests : IDisposable
     [InlineData("build", "0 passed, 1 failed, 0 skipped")]
     public async Task A_step_that_breaks_counts_as_one_failed(string step, string last)
     {
-        await File.WriteAllTextAsync(In($"plan/{step}"), "1\n", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(GetPath($"plan/{step}"), "1\n", TestContext.Current.CancellationToken);
 
         Assert.Equal((last, 1), await RunAsync());
     }
@@ -129,7 +129,7 @@ public sealed class TestCountingTests : IDisposable
     public async Task The_ten_slowest_tests_stand_before_the_last_line()
     {
         var tests = Enumerable.Range(1, 12).Select(n => $"""<test id="1" name="T(x: &quot;{n}&quot;)" result="Pass" time="{n}.25" time-rtf="0" /> """);
-        await File.WriteAllTextAsync(In("plan/Gantry.DockerTests"), $"0\n{Assembly(12, 0, 0, 0)}{string.Concat(tests)}", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(GetPath("plan/Gantry.DockerTests"), $"0\n{Assembly(12, 0, 0, 0)}{string.Concat(tests)}", TestContext.Current.CancellationToken);
 
         await RunAsync();
 
@@ -149,7 +149,7 @@ public sealed class TestCountingTests : IDisposable
     [Fact]
     public async Task Explicit_tests_that_were_not_run_count_as_skipped()
     {
-        await File.WriteAllTextAsync(In("plan/Gantry.DockerTests"), $"0\n{Assembly(3, 0, 0, 0, notRun: 2)}", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(GetPath("plan/Gantry.DockerTests"), $"0\n{Assembly(3, 0, 0, 0, notRun: 2)}", TestContext.Current.CancellationToken);
 
         Assert.Equal(("10 passed, 0 failed, 2 skipped", 0), await RunAsync());
     }
@@ -160,15 +160,15 @@ public sealed class TestCountingTests : IDisposable
     private static string Counting([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "../../../build/tests.sh"));
 
-    private string In(string path) => Path.Combine(_folder.FullName, path);
+    private string GetPath(string path) => Path.Combine(_folder.FullName, path);
 
     private void Plan(string project, int exitCode, int passed, int failed = 0, int errors = 0, int skipped = 0) =>
-        File.WriteAllText(In($"plan/{project}"), $"{exitCode}\n<assemblies>\n{Assembly(passed, failed, errors, skipped)}</assemblies>\n");
+        File.WriteAllText(GetPath($"plan/{project}"), $"{exitCode}\n<assemblies>\n{Assembly(passed, failed, errors, skipped)}</assemblies>\n");
 
     private void Script(string path, string text)
     {
-        File.WriteAllText(In(path), text);
-        File.SetUnixFileMode(In(path), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        File.WriteAllText(GetPath(path), text);
+        File.SetUnixFileMode(GetPath(path), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
     private async Task<(string LastLine, int ExitCode)> RunAsync(string ci = "")
@@ -179,7 +179,7 @@ public sealed class TestCountingTests : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        start.Environment["PATH"] = $"{In("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+        start.Environment["PATH"] = $"{GetPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
         start.Environment["CI"] = ci;
         using var run = Process.Start(start) ?? throw new InvalidOperationException("bash does not start.");
         var error = run.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);

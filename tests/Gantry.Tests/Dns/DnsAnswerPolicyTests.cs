@@ -100,7 +100,7 @@ public sealed class DnsAnswerPolicyTests
     {
         var reading = DnsQuery.Read(packet, out var query);
         table ??= NameTableTests.Shop();
-        return DnsAnswerPolicy.Decide(reading, query, table.ViewOf(source), table) switch
+        return DnsAnswerPolicy.Decide(reading, query, table.FindView(source), table) switch
         {
             DnsDecision.Addresses addresses => string.Join(' ', addresses.All.Select(t => t.Address)),
             DnsDecision.EmptyReply status => status.Code.ToString(),

@@ -29,7 +29,7 @@ public sealed class DnsFuzzTests
     {
         var random = new Random(20301);
         var table = NameTableTests.Shop();
-        var view = table.ViewOf(IPAddress.Parse("10.1.0.9"));
+        var view = table.FindView(IPAddress.Parse("10.1.0.9"));
         var reply = new byte[DnsReplyWriter.LargestUdpPayload];
         var queries = 0;
         for (var i = 0; i < Count; i++)
@@ -40,7 +40,7 @@ public sealed class DnsFuzzTests
             if (decision is DnsDecision.Forward)
                 DnsReplyWriter.WriteUpstreamQuery(reply, packet, query, id: 1, payloadBytes: 1232);
             else if (decision is not DnsDecision.Drop)
-                CheckReply(reply.AsSpan(0, DnsReplyWriter.Write(reply, packet, query, decision, DnsReplyWriter.Limit(query, overTcp: false), (uint)i)), query);
+                CheckReply(reply.AsSpan(0, DnsReplyWriter.Write(reply, packet, query, decision, DnsReplyWriter.GetSizeLimit(query, overTcp: false), (uint)i)), query);
             queries += reading == QueryParseResult.Query ? 1 : 0;
         }
 
@@ -60,10 +60,10 @@ public sealed class DnsFuzzTests
         {
             var reply = Damage(whole, query.QuestionEnd, random);
             reply[2 + random.Next(10)] ^= (byte)(random.Next(4) == 0 ? random.Next(256) : 0);
-            if (CachedReply.Of(reply, query, 0) is not { } cached)
+            if (CachedReply.FromPacket(reply, query, 0) is not { } cached)
                 continue;
             kept++;
-            if (cached.After(TimeSpan.FromSeconds(random.Next(100))) is { } later)
+            if (cached.CopyWithAge(TimeSpan.FromSeconds(random.Next(100))) is { } later)
                 DnsReplyWriter.WriteForwarded(buffer, later, question, query, DnsQuery.SmallestPayload);
         }
 
@@ -101,7 +101,7 @@ public sealed class DnsFuzzTests
 
     private static void CheckReply(ReadOnlySpan<byte> reply, in DnsQuery query)
     {
-        Assert.InRange(reply.Length, DnsQuery.HeaderBytes, DnsReplyWriter.Limit(query, overTcp: false));
+        Assert.InRange(reply.Length, DnsQuery.HeaderBytes, DnsReplyWriter.GetSizeLimit(query, overTcp: false));
         if (query.QuestionEnd > DnsQuery.HeaderBytes)
             Assert.Equal(query.Id, DnsPackets.ReadReply(reply).Id);
     }

@@ -129,7 +129,7 @@ public sealed class DnsReplyWriterTests
         var packet = DnsPackets.Question("web", edns: edns);
         var query = DnsPackets.Read(packet);
         var buffer = new byte[overTcp ? ushort.MaxValue : DnsReplyWriter.LargestUdpPayload];
-        var limit = DnsReplyWriter.Limit(query, overTcp);
+        var limit = DnsReplyWriter.GetSizeLimit(query, overTcp);
         var length = DnsReplyWriter.Write(buffer, packet, query, decision, limit, first);
         Assert.InRange(length, 12, limit);
         return DnsPackets.ReadReply(buffer.AsSpan(0, length));

@@ -66,7 +66,7 @@ public sealed class NameTableTests
         ];
         var names = new NameTable([new DnsNetwork("shop_default", IPNetwork.Parse("10.1.0.0/25"), services)], []);
 
-        Assert.Equal(addresses, string.Join(',', names.ViewOf(InShop)!.Find(name)!.Select(t => t.Address)));
+        Assert.Equal(addresses, string.Join(',', names.FindView(InShop)!.Find(name)!.Select(t => t.Address)));
     }
 
     [Theory]
@@ -104,7 +104,7 @@ public sealed class NameTableTests
 
     [Fact]
     public void Who_is_on_no_network_sees_nothing() =>
-        Assert.Null(Shop().ViewOf(IPAddress.Parse("10.3.0.1")));
+        Assert.Null(Shop().FindView(IPAddress.Parse("10.3.0.1")));
 
     [Fact]
     public void A_service_of_another_stack_never_stands_in_for_one_of_the_own_stack()
@@ -119,10 +119,10 @@ public sealed class NameTableTests
                 ]) { Stack = "shop" },
             ],
             [new DnsClientContainer([InShop], ["shared"]) { Stack = "blog" }, new DnsClientContainer([InBlog], ["shared"]) { Stack = "proxy" }]);
-        Assert.Equal("", Text(table.ViewOf(IPAddress.Parse("10.3.0.9"))!.Find("db")));
-        Assert.Equal("10.3.0.3", Text(table.ViewOf(IPAddress.Parse("10.3.0.9"))!.Find("cache")));
-        Assert.Equal("10.3.0.2", Text(table.ViewOf(InShop)!.Find("db")));
-        Assert.Equal("10.3.0.2", Text(table.ViewOf(InBlog)!.Find("db")));
+        Assert.Equal("", Format(table.FindView(IPAddress.Parse("10.3.0.9"))!.Find("db")));
+        Assert.Equal("10.3.0.3", Format(table.FindView(IPAddress.Parse("10.3.0.9"))!.Find("cache")));
+        Assert.Equal("10.3.0.2", Format(table.FindView(InShop)!.Find("db")));
+        Assert.Equal("10.3.0.2", Format(table.FindView(InBlog)!.Find("db")));
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class NameTableTests
             ],
             []);
 
-        Assert.Equal("10.1.0.2,10.1.0.3", Text(table.ViewOf(InShop)!.Find("pool")));
+        Assert.Equal("10.1.0.2,10.1.0.3", Format(table.FindView(InShop)!.Find("pool")));
     }
 
     [Fact]
@@ -146,8 +146,8 @@ public sealed class NameTableTests
     {
         var table = Shop();
 
-        Assert.Equal("2.web.shop.gantry.internal", table.ViewOf(InShop)!.NameOf(IPAddress.Parse("10.1.0.3")));
-        Assert.Null(table.ViewOf(InShop)!.NameOf(IPAddress.Parse("10.2.0.2")));
+        Assert.Equal("2.web.shop.gantry.internal", table.FindView(InShop)!.FindName(IPAddress.Parse("10.1.0.3")));
+        Assert.Null(table.FindView(InShop)!.FindName(IPAddress.Parse("10.2.0.2")));
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class NameTableTests
             ],
             []);
 
-        Assert.Null(table.ViewOf(InShop)!.NameOf(IPAddress.Parse("10.1.0.2")));
+        Assert.Null(table.FindView(InShop)!.FindName(IPAddress.Parse("10.1.0.2")));
     }
 
     /// <summary>moby#38066: a health check such as <c>pg_isready -h db</c> would never pass.</summary>
@@ -184,7 +184,7 @@ public sealed class NameTableTests
             ],
             [new DnsClientContainer([InShop], ["n"]) { Stack = "s", Service = service }]);
 
-        Assert.Equal(expected, Text(table.ViewOf(InShop)!.Find(name)));
+        Assert.Equal(expected, Format(table.FindView(InShop)!.Find(name)));
     }
 
     /// <summary>S26: a stack on a shared network has aliases for the names of another one, and for the manager.</summary>
@@ -205,12 +205,12 @@ public sealed class NameTableTests
             ],
             [new DnsClientContainer([InBlog], ["proxy", "blog_default"]) { Stack = "blog" }]);
 
-        Assert.Equal(expected, Text(table.ViewOf(IPAddress.Parse(client))!.Find(name)));
+        Assert.Equal(expected, Format(table.FindView(IPAddress.Parse(client))!.Find(name)));
     }
 
-    private static string? Find(IPAddress source, string name) => Text(Shop().ViewOf(source)!.Find(name));
+    private static string? Find(IPAddress source, string name) => Format(Shop().FindView(source)!.Find(name));
 
-    private static string? Text(IReadOnlyList<NameTarget>? targets) =>
+    private static string? Format(IReadOnlyList<NameTarget>? targets) =>
         targets is null ? null : string.Join(',', targets.Select(t => t.Address));
 
     private static DnsReplicaAddress Replica(string slot, string address) => new(slot, IPAddress.Parse(address));

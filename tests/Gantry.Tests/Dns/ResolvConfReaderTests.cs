@@ -24,16 +24,16 @@ public sealed class ResolvConfReaderTests : IDisposable
     public void A_changed_file_is_read_again_and_a_missing_one_keeps_the_last_servers()
     {
         var conf = new ResolvConfReader(Conf);
-        Assert.Empty(conf.Servers());
+        Assert.Empty(conf.GetServers());
 
         File.WriteAllText(Conf, "nameserver 192.0.2.1\n");
-        Assert.Equal([Server("192.0.2.1")], conf.Servers());
+        Assert.Equal([Server("192.0.2.1")], conf.GetServers());
 
         File.WriteAllText(Conf, "nameserver 192.0.2.1\nnameserver 192.0.2.2\n");
-        Assert.Equal([Server("192.0.2.1"), Server("192.0.2.2")], conf.Servers());
+        Assert.Equal([Server("192.0.2.1"), Server("192.0.2.2")], conf.GetServers());
 
         File.Delete(Conf);
-        Assert.Equal(2, conf.Servers().Count);
+        Assert.Equal(2, conf.GetServers().Count);
     }
 
     [Fact]
@@ -43,12 +43,12 @@ public sealed class ResolvConfReaderTests : IDisposable
         File.WriteAllText(Path.Combine(_folder.FullName, "b"), "nameserver 192.0.2.2 # b\n");
         File.CreateSymbolicLink(Conf, "a");
         var conf = new ResolvConfReader(Conf);
-        Assert.Equal([Server("192.0.2.1")], conf.Servers());
+        Assert.Equal([Server("192.0.2.1")], conf.GetServers());
 
         File.Delete(Conf);
         File.CreateSymbolicLink(Conf, "b");
 
-        Assert.Equal([Server("192.0.2.2")], conf.Servers());
+        Assert.Equal([Server("192.0.2.2")], conf.GetServers());
     }
 
     private static IPEndPoint Server(string address) => new(IPAddress.Parse(address), 53);

@@ -24,7 +24,7 @@ public sealed class UpstreamQueryForwarderTests
         var resolvers = new UpstreamQueryForwarder(() => [upstream.EndPoint], _time);
 
         for (var i = 0; i < 20; i++)
-            Assert.Equal(["192.0.2.1"], await AskAsync(resolvers));
+            Assert.Equal(["192.0.2.1"], await QueryAsync(resolvers));
 
         Assert.True(ids.Count > 15, $"20 questions had {ids.Count} different ids.");
     }
@@ -42,7 +42,7 @@ public sealed class UpstreamQueryForwarderTests
             return [wrongId, otherQuestion, noReply, [1], DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"))];
         });
 
-        Assert.Equal(["192.0.2.1"], await AskAsync(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time)));
+        Assert.Equal(["192.0.2.1"], await QueryAsync(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time)));
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class UpstreamQueryForwarderTests
             return [reply];
         });
 
-        Assert.Equal(["192.0.2.1"], await AskAsync(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time)));
+        Assert.Equal(["192.0.2.1"], await QueryAsync(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time)));
     }
 
     [Fact]
@@ -65,9 +65,9 @@ public sealed class UpstreamQueryForwarderTests
         await using var good = FakeUpstream.Knowing("192.0.2.1");
         var resolvers = new UpstreamQueryForwarder(() => [silent.EndPoint, good.EndPoint], _time);
 
-        var first = AskAsync(resolvers);
+        var first = QueryAsync(resolvers);
         await AdvanceUntilAsync(first);
-        var second = await AskAsync(resolvers);
+        var second = await QueryAsync(resolvers);
 
         Assert.Equal(["192.0.2.1"], await first);
         Assert.Equal(["192.0.2.1"], second);
@@ -85,7 +85,7 @@ public sealed class UpstreamQueryForwarderTests
         });
         await using var good = FakeUpstream.Knowing("192.0.2.1");
 
-        var answers = await AskAsync(new UpstreamQueryForwarder(() => [failing.EndPoint, good.EndPoint], _time));
+        var answers = await QueryAsync(new UpstreamQueryForwarder(() => [failing.EndPoint, good.EndPoint], _time));
 
         Assert.Equal(["192.0.2.1"], answers);
     }
@@ -100,7 +100,7 @@ public sealed class UpstreamQueryForwarderTests
             return [reply];
         });
 
-        Assert.Equal(100, (await AskAsync(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time)))!.Count);
+        Assert.Equal(100, (await QueryAsync(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time)))!.Count);
     }
 
     [Fact]
@@ -108,12 +108,12 @@ public sealed class UpstreamQueryForwarderTests
     {
         await using var silent = new FakeUpstream((_, _) => []);
 
-        var asked = AskAsync(new UpstreamQueryForwarder(() => [silent.EndPoint], _time));
+        var asked = QueryAsync(new UpstreamQueryForwarder(() => [silent.EndPoint], _time));
         await AdvanceUntilAsync(asked);
 
         Assert.Null(await asked);
         Assert.Equal(3, silent.Asked);
-        Assert.Null(await AskAsync(new UpstreamQueryForwarder(() => [], _time)));
+        Assert.Null(await QueryAsync(new UpstreamQueryForwarder(() => [], _time)));
     }
 
     // The clock is ours, the sockets are real: move time only while the question is really waiting.
@@ -126,7 +126,7 @@ public sealed class UpstreamQueryForwarderTests
         }
     }
 
-    private static async Task<IReadOnlyList<string>?> AskAsync(UpstreamQueryForwarder resolvers) =>
+    private static async Task<IReadOnlyList<string>?> QueryAsync(UpstreamQueryForwarder resolvers) =>
         await resolvers.QueryAsync(Question, DnsPackets.Read(Question), [], Ct) is { } reply
             ? DnsPackets.ReadReply(reply).Answers
             : null;

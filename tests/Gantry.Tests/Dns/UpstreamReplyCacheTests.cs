@@ -15,14 +15,14 @@ public sealed class UpstreamReplyCacheTests
     public async Task A_reply_is_used_for_as_long_as_its_records_live_and_tells_what_is_left()
     {
         await using var upstream = FakeUpstream.Knowing("192.0.2.1");
-        var cache = CacheOf(upstream);
+        var cache = CreateCache(upstream);
 
-        await AskAsync(cache, "example.com");
+        await QueryAsync(cache, "example.com");
         _time.Advance(TimeSpan.FromSeconds(59));
-        var known = await AskAsync(cache, "Example.COM");
+        var known = await QueryAsync(cache, "Example.COM");
         var askedBefore = upstream.Asked;
         _time.Advance(TimeSpan.FromSeconds(1));
-        await AskAsync(cache, "example.com");
+        await QueryAsync(cache, "example.com");
 
         Assert.Equal(["192.0.2.1"], DnsPackets.ReadReply(known).Answers);
         Assert.Equal(1u, BinaryPrimitives.ReadUInt32BigEndian(known.AsSpan(known.Length - 10)));
@@ -37,14 +37,14 @@ public sealed class UpstreamReplyCacheTests
     public async Task A_missing_name_is_remembered_as_its_zone_says_but_not_long(int? ttl, int? minimum, int seconds)
     {
         await using var upstream = new FakeUpstream((question, _) => [Missing(question, ttl, minimum)]);
-        var cache = CacheOf(upstream);
+        var cache = CreateCache(upstream);
 
-        await AskAsync(cache, "example.com");
+        await QueryAsync(cache, "example.com");
         _time.Advance(TimeSpan.FromSeconds(Math.Max(0, seconds - 1)));
-        await AskAsync(cache, "example.com");
+        await QueryAsync(cache, "example.com");
         Assert.Equal(seconds == 0 ? 2 : 1, upstream.Asked);
         _time.Advance(TimeSpan.FromSeconds(1));
-        await AskAsync(cache, "example.com");
+        await QueryAsync(cache, "example.com");
         Assert.Equal(seconds == 0 ? 3 : 2, upstream.Asked);
     }
 
@@ -57,10 +57,10 @@ public sealed class UpstreamReplyCacheTests
             reply[3] |= (byte)ResponseCode.ServerFailure;
             return [reply];
         });
-        var cache = CacheOf(upstream);
+        var cache = CreateCache(upstream);
 
-        await AskAsync(cache, "example.com");
-        await AskAsync(cache, "example.com");
+        await QueryAsync(cache, "example.com");
+        await QueryAsync(cache, "example.com");
 
         Assert.Equal(2, upstream.Asked);
     }
@@ -74,9 +74,9 @@ public sealed class UpstreamReplyCacheTests
             allAsked.Wait(Ct);
             return [DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"))];
         });
-        var cache = CacheOf(upstream);
+        var cache = CreateCache(upstream);
 
-        var asked = Enumerable.Range(0, 20).Select(_ => AskAsync(cache, "example.com")).ToList();
+        var asked = Enumerable.Range(0, 20).Select(_ => QueryAsync(cache, "example.com")).ToList();
         allAsked.Set();
         foreach (var reply in await Task.WhenAll(asked))
             Assert.Equal(["192.0.2.1"], DnsPackets.ReadReply(reply).Answers);
@@ -95,10 +95,10 @@ public sealed class UpstreamReplyCacheTests
             isFirst = false;
             return replies;
         });
-        var cache = CacheOf(upstream);
+        var cache = CreateCache(upstream);
 
-        var first = AskAsync(cache, "example.com", ct: left.Token);
-        var second = AskAsync(cache, "example.com");
+        var first = QueryAsync(cache, "example.com", ct: left.Token);
+        var second = QueryAsync(cache, "example.com");
         while (upstream.Asked == 0)
             await Task.Yield();
         await left.CancelAsync();
@@ -112,10 +112,10 @@ public sealed class UpstreamReplyCacheTests
     {
         await using var common = FakeUpstream.Knowing("192.0.2.1");
         await using var own = FakeUpstream.Knowing("192.0.2.2");
-        var cache = CacheOf(common);
+        var cache = CreateCache(common);
 
-        var inside = await AskAsync(cache, "example.com", own: own.EndPoint);
-        var outside = await AskAsync(cache, "example.com");
+        var inside = await QueryAsync(cache, "example.com", own: own.EndPoint);
+        var outside = await QueryAsync(cache, "example.com");
 
         Assert.Equal(["192.0.2.2"], DnsPackets.ReadReply(inside).Answers);
         Assert.Equal(["192.0.2.1"], DnsPackets.ReadReply(outside).Answers);
@@ -125,7 +125,7 @@ public sealed class UpstreamReplyCacheTests
     public async Task Signatures_are_for_those_who_ask_for_them()
     {
         await using var upstream = FakeUpstream.Knowing("192.0.2.1");
-        var cache = CacheOf(upstream);
+        var cache = CreateCache(upstream);
         var signed = DnsPackets.Question("example.com", edns: 1232);
         signed[^4] = 0x80;
 
@@ -140,12 +140,12 @@ public sealed class UpstreamReplyCacheTests
     {
         var cache = new UpstreamReplyCache(new UpstreamQueryForwarder(() => [], _time), _time);
         var used = DnsPackets.Question("used.example.com");
-        cache.Keep(DnsPackets.Read(used), [], DnsPackets.Answer(used, IPAddress.Loopback));
+        cache.Store(DnsPackets.Read(used), [], DnsPackets.Answer(used, IPAddress.Loopback));
 
         for (var i = 0; i < 50_000; i++)
         {
             var packet = DnsPackets.Question($"{i}.example.com");
-            cache.Keep(DnsPackets.Read(packet), [], DnsPackets.Answer(packet, IPAddress.Loopback));
+            cache.Store(DnsPackets.Read(packet), [], DnsPackets.Answer(packet, IPAddress.Loopback));
             if (i % 1000 == 0)
                 Assert.NotNull(cache.Find(DnsPackets.Read(used), []));
         }
@@ -166,9 +166,9 @@ public sealed class UpstreamReplyCacheTests
 
     private static byte[] Number(int value) => [(byte)(value >> 24), (byte)(value >> 16), (byte)(value >> 8), (byte)value];
 
-    private UpstreamReplyCache CacheOf(FakeUpstream upstream) => new(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time), _time);
+    private UpstreamReplyCache CreateCache(FakeUpstream upstream) => new(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time), _time);
 
-    private static async Task<byte[]> AskAsync(UpstreamReplyCache cache, string name, IPEndPoint? own = null, CancellationToken? ct = null)
+    private static async Task<byte[]> QueryAsync(UpstreamReplyCache cache, string name, IPEndPoint? own = null, CancellationToken? ct = null)
     {
         var packet = DnsPackets.Question(name);
         var reply = await cache.QueryAsync(packet, DnsPackets.Read(packet), own is null ? [] : [own], ct ?? Ct);

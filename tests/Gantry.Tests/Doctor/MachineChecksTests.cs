@@ -46,14 +46,14 @@ public sealed class MachineChecksTests
         PASS manager: https://m:4000, same cluster as this worker
         PASS certificate: valid until 2030-03-02, renewed automatically
         """,
-        Said(MachineChecks.Of(Well, "unix:///e.sock", Now)));
+        Format(MachineChecks.Evaluate(Well, "unix:///e.sock", Now)));
 
     [Fact]
     public void A_machine_that_is_nothing_yet_is_asked_neither_for_a_manager_nor_for_a_certificate()
     {
         var machine = Well with { Folder = new DataFolderProbeResult("/d", Mode: null), Manager = null, TimeService = "chronyd" };
 
-        var checks = MachineChecks.Of(machine, "unix:///e.sock", Now);
+        var checks = MachineChecks.Evaluate(machine, "unix:///e.sock", Now);
 
         Assert.All(checks, check => Assert.Equal(DoctorCheckResult.Pass, check.Result));
         Assert.Equal("synchronized by chronyd", checks.Single(c => c.Name == "clock").Detail);
@@ -75,12 +75,12 @@ public sealed class MachineChecksTests
         FAIL role: It is broken. Join again. -> Restore the data directory from a backup, or follow the instructions in the message.
         PASS data directory: mode 0700
         """,
-        Said([
-            .. DataFolderCheck.Of(new DataFolderProbeResult("/d", Own, HasServer: true), isRoot: true),
-            .. DataFolderCheck.Of(new DataFolderProbeResult("/d", Own | UnixFileMode.GroupRead | UnixFileMode.GroupExecute, HasServer: true, HasNode: true), isRoot: true),
-            .. DataFolderCheck.Of(new DataFolderProbeResult("/d", Mode: null), isRoot: false),
-            .. DataFolderCheck.Of(new DataFolderProbeResult("/d", Own, IsReadable: false), isRoot: true),
-            .. DataFolderCheck.Of(new DataFolderProbeResult("/d", Own, HasNode: true, Problem: "It is broken. Join again."), isRoot: true),
+        Format([
+            .. DataFolderCheck.Evaluate(new DataFolderProbeResult("/d", Own, HasServer: true), isRoot: true),
+            .. DataFolderCheck.Evaluate(new DataFolderProbeResult("/d", Own | UnixFileMode.GroupRead | UnixFileMode.GroupExecute, HasServer: true, HasNode: true), isRoot: true),
+            .. DataFolderCheck.Evaluate(new DataFolderProbeResult("/d", Mode: null), isRoot: false),
+            .. DataFolderCheck.Evaluate(new DataFolderProbeResult("/d", Own, IsReadable: false), isRoot: true),
+            .. DataFolderCheck.Evaluate(new DataFolderProbeResult("/d", Own, HasNode: true, Problem: "It is broken. Join again."), isRoot: true),
         ]));
 
     [Fact]
@@ -93,11 +93,11 @@ public sealed class MachineChecksTests
         FAIL engine: Docker 28.0.1 runs windows containers, not Linux containers. -> Use a Docker Engine that runs Linux containers.
         WARN engine: Docker 28.0.1 runs in rootless mode: published ports and resource limits may not work. -> Use a Docker Engine that runs as root: --engine unix:///var/run/docker.sock
         """,
-        Said(((EngineConnectionResult[])
+        Format(((EngineConnectionResult[])
         [
             new EngineConnectionResult.NoSocket(), new EngineConnectionResult.PermissionDenied(), new EngineConnectionResult.Unresponsive("no process is listening on the socket"),
             new EngineConnectionResult.Unsupported("it speaks API 1.40"), Engine with { Os = "windows" }, Engine with { IsRootless = true },
-        ]).Select(answer => EngineCheck.Of("unix:///e", answer))));
+        ]).Select(answer => EngineCheck.Evaluate("unix:///e", answer))));
 
     [Fact]
     public void Limits_need_cgroups_with_their_controllers() => Assert.Equal(
@@ -107,7 +107,7 @@ public sealed class MachineChecksTests
         FAIL cgroup: Version 1 is missing the controllers cpu, pids: these resource limits are not enforced. -> Use a kernel that supports these cgroup controllers, or mount them if your distribution does not.
         WARN cgroup: cgroup version 1 is deprecated, and newer Docker versions will not support it. -> Add systemd.unified_cgroup_hierarchy=1 to the kernel command line, and reboot when convenient.
         """,
-        Said(((CgroupProbeResult[])[new(null, []), new(2, ["cpu", "pids"]), new(1, ["memory"]), new(1, ["cpu", "memory", "pids"])]).Select(CgroupCheck.Of)));
+        Format(((CgroupProbeResult[])[new(null, []), new(2, ["cpu", "pids"]), new(1, ["memory"]), new(1, ["cpu", "memory", "pids"])]).Select(CgroupCheck.Evaluate)));
 
     [Fact]
     public void Of_the_kernel_only_what_is_used_today_can_fail() => Assert.Equal(
@@ -121,16 +121,16 @@ public sealed class MachineChecksTests
         FAIL forwarding: net.ipv4.ip_forward is 0: containers cannot reach external networks, and published ports do not respond. -> Run sysctl -w net.ipv4.ip_forward=1, and add it to /etc/sysctl.d/99-gantry.conf.
         WARN wireguard: The wg command is missing: containers on different machines cannot reach each other. -> apt-get install wireguard-tools wireguard-go (dnf install wireguard-tools, apk add wireguard-tools-wg)
         """,
-        Said(((KernelProbeResult[])
+        Format(((KernelProbeResult[])
         [
             Kernel with { Release = "4.9.0-13-amd64" }, Without(false, "veth", "nf_tables", "tun"), Without(false, "overlay", "br_netfilter", "tun"),
             Without(null, "bridge"), Kernel with { HasNft = false, HasIptables = false }, Kernel with { HasIptables = false }, Kernel with { ForwardsPackets = false }, Kernel with { HasWireGuard = false },
-        ]).SelectMany(kernel => KernelCheck.Of(kernel, engineRuns: true)).Where(c => c.Result != DoctorCheckResult.Pass)));
+        ]).SelectMany(kernel => KernelCheck.Evaluate(kernel, engineRuns: true)).Where(c => c.Result != DoctorCheckResult.Pass)));
 
     [Fact]
     public void An_engine_that_does_not_run_has_not_set_forwarding_yet() => Assert.Equal(
         "WARN forwarding: net.ipv4.ip_forward is 0. -> Docker enables it when it starts. To enable it now: sysctl -w net.ipv4.ip_forward=1",
-        Said(KernelCheck.Of(Kernel with { ForwardsPackets = false }, engineRuns: false).Where(c => c.Name == "forwarding")));
+        Format(KernelCheck.Evaluate(Kernel with { ForwardsPackets = false }, engineRuns: false).Where(c => c.Name == "forwarding")));
 
     [Fact]
     public void A_port_is_free_or_gantrys_or_in_the_way()
@@ -147,12 +147,12 @@ public sealed class MachineChecksTests
             WARN port 4000: Process nginx (pid 8) on 0.0.0.0:4000 uses the port needed for the API. -> Stop that process, or take another.
             FAIL port 4000: Another process on 0.0.0.0:4000 uses the port needed for the API. -> Run sudo gantry doctor to see which process uses the port. Stop that process, or take another.
             """,
-            Said(((PortProbeResult[])
+            Format(((PortProbeResult[])
             [
                 free, free with { Holder = new PortHolder("gantry", "process gantry (pid 8) on 0.0.0.0:4000") }, free with { Holder = nginx },
                 free with { Holder = nginx, Need = PortRequirementLevel.AsServer }, free with { Holder = nginx, Need = PortRequirementLevel.Perhaps },
                 free with { Holder = new PortHolder(null, "another process on 0.0.0.0:4000") },
-            ]).Select(PortCheck.Of)));
+            ]).Select(PortCheck.Evaluate)));
     }
 
     [Fact]
@@ -164,16 +164,16 @@ public sealed class MachineChecksTests
         FAIL engine disk: /e: 477MiB of 954MiB free (49 %). Changes and image pulls will soon fail. -> Remove stopped containers and unused images with docker system prune, or enlarge the disk.
         PASS engine disk: /e: 477MiB of 954MiB free (50 %)
         """,
-        Said(((DiskSpaceProbeResult[])
+        Format(((DiskSpaceProbeResult[])
         [
             new("data disk", "/d", 100 * Gigabyte, 10 * Gigabyte), new("data disk", "/d", 100 * Gigabyte, 9 * Gigabyte), new("data disk", "/d", 100 * Gigabyte, Gigabyte),
             new("engine disk", "/e", 1_000_000_000, 499_999_999), new("engine disk", "/e", 1_000_000_000, 500_000_000),
-        ]).Select(DiskSpaceCheck.Of)));
+        ]).Select(DiskSpaceCheck.Evaluate)));
 
     [Fact]
     public void Little_memory_warns()
     {
-        var said = Said([MemoryCheck.Of(new MemoryProbeResult(8 * Gigabyte, Gigabyte / 2))]);
+        var said = Format([MemoryCheck.Evaluate(new MemoryProbeResult(8 * Gigabyte, Gigabyte / 2))]);
 
         Assert.Matches("^WARN memory: 512MiB .*8GiB", said);
         Wording.Check(said);
@@ -188,9 +188,9 @@ public sealed class MachineChecksTests
         FAIL clock: The clock is 5m ahead of the manager's: certificates and tokens are rejected. -> Synchronize both clocks with NTP: apt-get install chrony (dnf install chrony, apk add chrony).
         WARN clock: No time synchronization service is running: the clock may drift by minutes within weeks. -> apt-get install chrony (dnf install chrony, apk add chrony). Not needed in a container or virtual machine whose host synchronizes the clock.
         """,
-        Said([
-            ClockCheck.Of(TimeSpan.FromSeconds(5), "manager"), ClockCheck.Of(TimeSpan.FromSeconds(6), "manager"), ClockCheck.Of(TimeSpan.FromSeconds(-300), "manager"),
-            ClockCheck.Of(TimeSpan.FromSeconds(-301), "manager"), ClockCheck.Of(service: null),
+        Format([
+            ClockCheck.Evaluate(TimeSpan.FromSeconds(5), "manager"), ClockCheck.Evaluate(TimeSpan.FromSeconds(6), "manager"), ClockCheck.Evaluate(TimeSpan.FromSeconds(-300), "manager"),
+            ClockCheck.Evaluate(TimeSpan.FromSeconds(-301), "manager"), ClockCheck.Evaluate(service: null),
         ]));
 
     [Fact]
@@ -201,7 +201,7 @@ public sealed class MachineChecksTests
         PASS mtu: eth0 1400
         WARN mtu: This machine has no default route: registries and other machines may be unreachable. -> To add a default route: ip route add default via ADDRESS
         """,
-        Said(((MtuProbeResult?[])[new("eth0", 1500, "docker0", 1400), new("eth0", 1400, "docker0", 1500), new("eth0", 1400, null, 0), null]).Select(MtuCheck.Of)));
+        Format(((MtuProbeResult?[])[new("eth0", 1500, "docker0", 1400), new("eth0", 1400, "docker0", 1500), new("eth0", 1400, null, 0), null]).Select(MtuCheck.Evaluate)));
 
     [Fact]
     public void The_manager_must_answer_and_be_the_one_that_was_joined() => Assert.Equal(
@@ -211,11 +211,11 @@ public sealed class MachineChecksTests
         PASS manager: https://m:4000 responds; its join tokens start with gantry-join-1-ab
         WARN manager: https://m:4000 responds, but did not return a cluster CA. -> Check that this is the address of a Gantry server. 'gantry node token create' prints the correct address.
         """,
-        Said(((ManagerProbeResult[])
+        Format(((ManagerProbeResult[])
         [
             new("https://m:4000", "Cannot reach https://m:4000: No route to host", null), new("https://m:4000", null, IsTrusted: false),
             new("https://m:4000", null, IsTrusted: null, "ab"), new("https://m:4000", null, IsTrusted: null),
-        ]).SelectMany(ManagerCheck.Of)));
+        ]).SelectMany(ManagerCheck.Evaluate)));
 
     [Fact]
     public void A_certificate_that_ended_or_is_not_renewed_is_told() => Assert.Equal(
@@ -223,14 +223,14 @@ public sealed class MachineChecksTests
         FAIL certificate: The node's certificate expired on 2029-12-31: managers reject it. -> Run gantry node token create on a manager, then start gantry worker on this machine with the printed --join and --token.
         WARN certificate: The node's certificate expires on 2030-01-11 and should have been renewed on 2029-12-30. -> Check that gantry worker is running, and see its log for the reason why the certificate was not renewed.
         """,
-        Said([
-            .. WorkerCertificateCheck.Of(Worker with { CertificateEnd = Now.AddSeconds(-1) }, Now),
-            .. WorkerCertificateCheck.Of(Worker with { CertificateEnd = Now.AddDays(10), RenewAt = Now.AddDays(-2) }, Now),
+        Format([
+            .. WorkerCertificateCheck.Evaluate(Worker with { CertificateEnd = Now.AddSeconds(-1) }, Now),
+            .. WorkerCertificateCheck.Evaluate(Worker with { CertificateEnd = Now.AddDays(10), RenewAt = Now.AddDays(-2) }, Now),
         ]));
 
     private static KernelProbeResult Without(bool? has, params string[] features) =>
         Kernel with { Features = Kernel.Features.ToDictionary(f => f.Key, f => features.Contains(f.Key) ? has : f.Value) };
 
-    private static string Said(IEnumerable<DoctorCheck> checks) => string.Join(
+    private static string Format(IEnumerable<DoctorCheck> checks) => string.Join(
         '\n', checks.Select(c => $"{c.Result.ToString().ToUpperInvariant()} {c.Name}: {c.Detail}{(c.Fix is null ? "" : $" -> {c.Fix}")}"));
 }

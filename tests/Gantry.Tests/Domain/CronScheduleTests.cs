@@ -20,7 +20,7 @@ public sealed class CronScheduleTests
         var seen = new List<string>();
         foreach (var _ in times.Split(' '))
         {
-            at = cron.Next(at)!.Value;
+            at = cron.GetNextOccurrence(at)!.Value;
             seen.Add($"{at:HH:mmzzz}");
         }
 
@@ -39,7 +39,7 @@ public sealed class CronScheduleTests
     {
         var cron = CronSchedule.TryParse(schedule, "Europe/Berlin")!;
 
-        Assert.Equal(runs, string.Join(' ', cron.RunsAtClockChange(DateTimeOffset.Parse(now, null)).Select(r => $"{r:HH:mm}")));
+        Assert.Equal(runs, string.Join(' ', cron.GetRunsAtClockChange(DateTimeOffset.Parse(now, null)).Select(r => $"{r:HH:mm}")));
     }
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class CronScheduleTests
     [InlineData("0 0 29 2 *", "2025-01-01T00:00Z", "2026-01-01T00:00Z", null)]
     public void Finds_the_last_time_of_a_period(string schedule, string after, string until, string? last)
     {
-        var found = CronSchedule.TryParse(schedule, null)!.Last(DateTimeOffset.Parse(after, null), DateTimeOffset.Parse(until, null));
+        var found = CronSchedule.TryParse(schedule, null)!.GetLastOccurrence(DateTimeOffset.Parse(after, null), DateTimeOffset.Parse(until, null));
 
         Assert.Equal(last is null ? null : DateTimeOffset.Parse(last, null), found);
     }

@@ -18,9 +18,9 @@ public sealed partial class EventTypeTableTests
         DeploymentState[] ends = [DeploymentState.Succeeded, DeploymentState.Failed, DeploymentState.Superseded];
         JobRunState[] runEnds = [JobRunState.Succeeded, JobRunState.Failed, JobRunState.Cancelled, JobRunState.Skipped];
         var known = named
-            .Concat(ends.Select(EventType.Ended))
-            .Concat(runEnds.Select(EventType.Ended))
-            .Concat(Enum.GetValues<TaskState>().Where(s => s.IsTerminal()).Select(EventType.Ended))
+            .Concat(ends.Select(EventType.FromFinalState))
+            .Concat(runEnds.Select(EventType.FromFinalState))
+            .Concat(Enum.GetValues<TaskState>().Where(s => s.IsTerminal()).Select(EventType.FromFinalState))
             .Distinct();
 
         Assert.Equal(known.Order(StringComparer.Ordinal), TableRow().Matches(File.ReadAllText(Document())).Select(m => m.Groups[1].Value));

@@ -19,8 +19,8 @@ public sealed class JsonWithoutDefaultsTests
             Restart = new RestartPolicy(RestartCondition.None, MaxAttempts: 0),
         };
 
-        var text = JsonSerializer.Serialize(spec, JsonWithoutDefaults.Of<ServiceSpec>());
-        var read = JsonSerializer.Deserialize(text, JsonWithoutDefaults.Of<ServiceSpec>());
+        var text = JsonSerializer.Serialize(spec, JsonWithoutDefaults.GetTypeInfo<ServiceSpec>());
+        var read = JsonSerializer.Deserialize(text, JsonWithoutDefaults.GetTypeInfo<ServiceSpec>());
 
         Assert.NotNull(read);
         Assert.Equal(0, read.Replicas);
@@ -46,7 +46,7 @@ public sealed class JsonWithoutDefaultsTests
     [Fact]
     public void Defaults_are_not_written()
     {
-        var text = JsonSerializer.Serialize(new ContainerSpec("a"), JsonWithoutDefaults.Of<ContainerSpec>());
+        var text = JsonSerializer.Serialize(new ContainerSpec("a"), JsonWithoutDefaults.GetTypeInfo<ContainerSpec>());
 
         Assert.Equal("""{"image":"a","limits":{},"reservation":{}}""", text);
     }
@@ -88,7 +88,7 @@ public sealed class JsonWithoutDefaultsTests
     [Fact]
     public void A_text_of_a_newer_version_becomes_unrecognized()
     {
-        var read = JsonSerializer.Deserialize("""{"state":"hibernating","at":"2030-01-01T00:00:00Z","mood":"fine"}""", JsonWithoutDefaults.Of<ObservedTaskStatus>());
+        var read = JsonSerializer.Deserialize("""{"state":"hibernating","at":"2030-01-01T00:00:00Z","mood":"fine"}""", JsonWithoutDefaults.GetTypeInfo<ObservedTaskStatus>());
 
         Assert.Equal(TaskState.Unrecognized, read?.State);
     }
@@ -96,11 +96,11 @@ public sealed class JsonWithoutDefaultsTests
     [Fact]
     public void Lists_are_equal_when_they_say_the_same_in_the_same_order()
     {
-        Assert.True(JsonWithoutDefaults.AreEqual([Labelled("a"), Labelled("b")], [Labelled("a"), Labelled("b")]));
-        Assert.False(JsonWithoutDefaults.AreEqual([Labelled("a"), Labelled("b")], [Labelled("b"), Labelled("a")]));
-        Assert.False(JsonWithoutDefaults.AreEqual([Labelled("a"), Labelled("b")], [Labelled("a")]));
+        Assert.True(JsonWithoutDefaults.AreEqual([CreateLabelledNetwork("a"), CreateLabelledNetwork("b")], [CreateLabelledNetwork("a"), CreateLabelledNetwork("b")]));
+        Assert.False(JsonWithoutDefaults.AreEqual([CreateLabelledNetwork("a"), CreateLabelledNetwork("b")], [CreateLabelledNetwork("b"), CreateLabelledNetwork("a")]));
+        Assert.False(JsonWithoutDefaults.AreEqual([CreateLabelledNetwork("a"), CreateLabelledNetwork("b")], [CreateLabelledNetwork("a")]));
 
-        static NetworkSpec Labelled(string label) => new("n") { Labels = new Dictionary<string, string> { ["l"] = label } };
+        static NetworkSpec CreateLabelledNetwork(string label) => new("n") { Labels = new Dictionary<string, string> { ["l"] = label } };
     }
 
     [Fact]
@@ -109,14 +109,14 @@ public sealed class JsonWithoutDefaultsTests
         var one = new ContainerSpec("a") { Environment = new Dictionary<string, string> { ["A"] = "1", ["B"] = "2" } };
         var other = one with { Environment = new Dictionary<string, string> { ["B"] = "2", ["A"] = "1" } };
 
-        Assert.Equal(CanonicalJson.HashOf(one), CanonicalJson.HashOf(other));
-        Assert.NotEqual(CanonicalJson.HashOf(one), CanonicalJson.HashOf(one with { Command = [] }));
+        Assert.Equal(CanonicalJson.ComputeHash(one), CanonicalJson.ComputeHash(other));
+        Assert.NotEqual(CanonicalJson.ComputeHash(one), CanonicalJson.ComputeHash(one with { Command = [] }));
     }
 
     [Fact]
     public void Ids_read_back_from_their_sixteen_letters()
     {
-        var id = IdGenerator.Seeded(7).NextTask();
+        var id = IdGenerator.CreateSeeded(7).CreateTaskId();
 
         Assert.Equal(id, TaskId.Parse(id.ToString()));
         Assert.Matches("^[a-z2-7]{16}$", id.ToString());
@@ -128,13 +128,13 @@ public sealed class JsonWithoutDefaultsTests
     private static object Instance(Type type)
     {
         var parameters = type.GetConstructors()[0].GetParameters();
-        return type.GetConstructors()[0].Invoke([.. parameters.Select(p => p.HasDefaultValue ? DefaultOf(p) : ValueOf(p.ParameterType))]);
+        return type.GetConstructors()[0].Invoke([.. parameters.Select(p => p.HasDefaultValue ? GetDefault(p) : GetValue(p.ParameterType))]);
     }
 
-    private static object? DefaultOf(ParameterInfo parameter) =>
+    private static object? GetDefault(ParameterInfo parameter) =>
         parameter.DefaultValue ?? (parameter.ParameterType.IsValueType ? Activator.CreateInstance(parameter.ParameterType) : null);
 
-    private static object? ValueOf(Type type) => type switch
+    private static object? GetValue(Type type) => type switch
     {
         _ when type == typeof(string) => "",
         { IsValueType: true } => Activator.CreateInstance(type),

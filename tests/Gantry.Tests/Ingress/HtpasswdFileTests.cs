@@ -34,10 +34,10 @@ public sealed class HtpasswdFileTests
     public async Task A_name_is_admitted_with_its_password_alone(string name, string password, bool expected)
     {
         var file = new HtpasswdFile(File);
-        var header = HeaderOf($"{name}:{password}");
+        var header = CreateHeader($"{name}:{password}");
 
-        Assert.Equal(expected, await file.AdmitsAsync(header, Ct));
-        Assert.Equal(expected, await file.AdmitsAsync(header, Ct));
+        Assert.Equal(expected, await file.AuthenticateAsync(header, Ct));
+        Assert.Equal(expected, await file.AuthenticateAsync(header, Ct));
     }
 
     [Theory]
@@ -46,17 +46,17 @@ public sealed class HtpasswdFileTests
     [InlineData("Basic %%%")]
     [InlineData("Basic YXByMQ==")]
     [InlineData("Bearer YXByMTpnZWhlaW0=")]
-    public async Task Other_headers_admit_nobody(string header) => Assert.False(await new HtpasswdFile(File).AdmitsAsync(header, Ct));
+    public async Task Other_headers_admit_nobody(string header) => Assert.False(await new HtpasswdFile(File).AuthenticateAsync(header, Ct));
 
     [Fact]
     public async Task Guesses_wait_for_their_turn_and_keep_no_known_user_waiting()
     {
         var file = new HtpasswdFile($"ana:{BCrypt.Net.BCrypt.HashPassword("right", workFactor: 10)}");
-        Assert.True(await file.AdmitsAsync(HeaderOf("ana:right"), Ct));
+        Assert.True(await file.AuthenticateAsync(CreateHeader("ana:right"), Ct));
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(Ct);
 
-        var guesses = Enumerable.Range(0, 100).Select(i => file.AdmitsAsync(HeaderOf($"ana:{i}"), gone.Token).AsTask()).ToList();
-        Assert.True(await file.AdmitsAsync(HeaderOf("ana:right"), Ct));
+        var guesses = Enumerable.Range(0, 100).Select(i => file.AuthenticateAsync(CreateHeader($"ana:{i}"), gone.Token).AsTask()).ToList();
+        Assert.True(await file.AuthenticateAsync(CreateHeader("ana:right"), Ct));
         await gone.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => guesses[^1]);
@@ -64,5 +64,5 @@ public sealed class HtpasswdFileTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    private static string HeaderOf(string credentials) => $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials))}";
+    private static string CreateHeader(string credentials) => $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials))}";
 }

@@ -29,7 +29,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         _app = builder.Build();
         _handler = new RequestHandler(new RequestForwarder(_app.Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System), new ServiceRequestCounters(), new AccessLog("/dev/null", TimeProvider.System), TimeProvider.System);
-        _app.Run(_handler.AnswerAsync);
+        _app.Run(_handler.HandleAsync);
     }
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -58,7 +58,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         Use(new IngressRoute(port), "127.0.0.2", "127.0.0.3");
 
         // Whoever is first this time: of two requests one meets the task that drops it.
-        var answers = new[] { await AskAsync(method, body), await AskAsync(method, body) };
+        var answers = new[] { await RequestAsync(method, body), await RequestAsync(method, body) };
 
         Assert.Contains(expected, answers);
         if (method != "POST")
@@ -71,8 +71,8 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         var port = Task("127.0.0.3", 0, "hello");
         Use(new IngressRoute(port), "127.0.0.2", "127.0.0.3");
 
-        Assert.Equal("200 hello", await AskAsync("POST", "body"));
-        Assert.Equal("200 hello", await AskAsync("POST", "body"));
+        Assert.Equal("200 hello", await RequestAsync("POST", "body"));
+        Assert.Equal("200 hello", await RequestAsync("POST", "body"));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     {
         Use(new IngressRoute(80));
 
-        Assert.Equal("503 Service shop_web has no ready task.", await AskAsync("GET", null));
+        Assert.Equal("503 Service shop_web has no ready task.", await RequestAsync("GET", null));
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     {
         var port = Task("127.0.0.2", 0, "hello");
         Use(new IngressRoute(port), isPaused: true, "127.0.0.2");
-        var waiting = AskAsync("GET", null);
+        var waiting = RequestAsync("GET", null);
 
         Assert.False(waiting.IsCompleted);
         Use(new IngressRoute(port), "127.0.0.2");
@@ -101,8 +101,8 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     {
         _handler.Use(IngressRouteTable.Empty, IngressConfig.None with { Challenges = [new AcmeChallenge("token", "token.key")] });
 
-        Assert.Equal("200 token.key", await AskAsync("GET", null, "/.well-known/acme-challenge/token"));
-        Assert.StartsWith("404", await AskAsync("GET", null, "/.well-known/acme-challenge/other"), StringComparison.Ordinal);
+        Assert.Equal("200 token.key", await RequestAsync("GET", null, "/.well-known/acme-challenge/token"));
+        Assert.StartsWith("404", await RequestAsync("GET", null, "/.well-known/acme-challenge/other"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -111,10 +111,10 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         var port = Task("127.0.0.2", 0, "hello");
         var route = new IngressRoute(port) { RateLimit = new RateLimit(1, TimeSpan.FromHours(1)) };
         Use(route, "127.0.0.2");
-        var first = await AskAsync("GET", null);
+        var first = await RequestAsync("GET", null);
         Use(route, "127.0.0.2");
 
-        Assert.Equal(("200 hello", "429 Too many requests. Try again later."), (first, await AskAsync("GET", null)));
+        Assert.Equal(("200 hello", "429 Too many requests. Try again later."), (first, await RequestAsync("GET", null)));
     }
 
     [Theory]
@@ -138,7 +138,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     public async Task Only_trusted_proxies_may_say_for_whom_they_ask(string trusted, string client, string scheme)
     {
         var port = Task("127.0.0.2", 0, Echo);
-        var config = ConfigOf([new IngressRoute(port)], "127.0.0.2") with { TrustedProxies = [trusted] };
+        var config = CreateConfig([new IngressRoute(port)], "127.0.0.2") with { TrustedProxies = [trusted] };
         _handler.Use(_tables.Build(config), config);
 
         // The first address is what the client claims itself; only the one behind it was added by the proxy.
@@ -162,11 +162,11 @@ public sealed class RequestHandlerTests : IAsyncLifetime
 
     private void Use(IReadOnlyList<IngressRoute> routes, params string[] tasks)
     {
-        var config = ConfigOf(routes, tasks);
+        var config = CreateConfig(routes, tasks);
         _handler.Use(_tables.Build(config), config);
     }
 
-    private static IngressConfig ConfigOf(IReadOnlyList<IngressRoute> routes, params string[] tasks) => new([new IngressBackendService("shop", "web", routes, tasks)]);
+    private static IngressConfig CreateConfig(IReadOnlyList<IngressRoute> routes, params string[] tasks) => new([new IngressBackendService("shop", "web", routes, tasks)]);
 
     private void Use(IngressRoute route, bool isPaused, params string[] tasks)
     {
@@ -174,7 +174,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         _handler.Use(_tables.Build(config), config);
     }
 
-    private async Task<string> AskAsync(string method, string? body, string path = "/")
+    private async Task<string> RequestAsync(string method, string? body, string path = "/")
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(new Uri(_app.Urls.First()), path)) { Content = body is null ? null : new StringContent(body) };
         using var response = await _http.SendAsync(request, Ct);

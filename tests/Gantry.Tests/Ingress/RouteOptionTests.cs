@@ -34,7 +34,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _ingress = await ListenAsync(IPAddress.Loopback, HttpProtocols.Http1, http => _handler.AnswerAsync(http));
+        _ingress = await ListenAsync(IPAddress.Loopback, HttpProtocols.Http1, http => _handler.HandleAsync(http));
         _handler = new RequestHandler(new RequestForwarder(_apps[0].Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System), new ServiceRequestCounters(), new AccessLog("/dev/null", TimeProvider.System), TimeProvider.System);
         var port = (await ListenAsync(IPAddress.Parse(First), HttpProtocols.Http1, TaskAsync)).Port;
         await ListenAsync(IPAddress.Parse(Second), HttpProtocols.Http1, TaskAsync, port);
@@ -68,7 +68,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     [InlineData("ann:geheim", false, 401)]
     public async Task Basic_auth_admits_the_users_of_its_secret_and_nobody_before_that_has_arrived(string login, bool hasSecret, int status)
     {
-        var config = ConfigOf(_route with { BasicAuth = "users" }, First) with { Passwords = [new("users", 1) { Text = hasSecret ? "ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk=" : null }] };
+        var config = CreateConfig(_route with { BasicAuth = "users" }, First) with { Passwords = [new("users", 1) { Text = hasSecret ? "ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk=" : null }] };
         _handler.Use(_tables.Build(config), config);
 
         var answer = await GetAsync("/", ("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(login))}"));
@@ -267,7 +267,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
             await http.Request.Body.CopyToAsync(http.Response.Body, Ct);
             http.Response.AppendTrailer("grpc-status", "0");
         });
-        var ingress = await ListenAsync(IPAddress.Loopback, HttpProtocols.Http2, _handler.AnswerAsync);
+        var ingress = await ListenAsync(IPAddress.Loopback, HttpProtocols.Http2, _handler.HandleAsync);
         Use(new IngressRoute(task.Port), First);
         byte[] message = [0, 0, 0, 0, 1, 7];
         using var call = new HttpRequestMessage(HttpMethod.Post, new Uri(ingress, "/shop.Orders/Get"))
@@ -283,11 +283,11 @@ public sealed class RouteOptionTests : IAsyncLifetime
         Assert.Equal(["0"], answer.TrailingHeaders.GetValues("grpc-status"));
     }
 
-    private static IngressConfig ConfigOf(IngressRoute route, params string[] tasks) => new([new IngressBackendService("shop", "web", [route], tasks)]);
+    private static IngressConfig CreateConfig(IngressRoute route, params string[] tasks) => new([new IngressBackendService("shop", "web", [route], tasks)]);
 
     private void Use(IngressRoute route, params string[] tasks)
     {
-        var config = ConfigOf(route, tasks);
+        var config = CreateConfig(route, tasks);
         _handler.Use(_tables.Build(config), config);
     }
 

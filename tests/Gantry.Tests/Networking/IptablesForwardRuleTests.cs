@@ -7,17 +7,17 @@ public sealed class IptablesForwardRuleTests
     [Fact]
     public void The_rule_goes_before_the_engines_return_and_behind_what_keeps_somebody_out()
     {
-        Assert.Equal(1, IptablesForwardRule.Place(["-A DOCKER-USER -j RETURN"]));
+        Assert.Equal(1, IptablesForwardRule.FindInsertPosition(["-A DOCKER-USER -j RETURN"]));
         Assert.Equal(
             3,
-            IptablesForwardRule.Place(
+            IptablesForwardRule.FindInsertPosition(
             [
                 "-A DOCKER-USER -s 192.0.2.0/24 -j DROP",
                 "-A DOCKER-USER -i eth1 -j RETURN",
                 "-A DOCKER-USER -j RETURN",
             ]));
-        Assert.Equal(2, IptablesForwardRule.Place(["-A DOCKER-USER -s 192.0.2.0/24 -j DROP"]));
-        Assert.Equal(1, IptablesForwardRule.Place([]));
+        Assert.Equal(2, IptablesForwardRule.FindInsertPosition(["-A DOCKER-USER -s 192.0.2.0/24 -j DROP"]));
+        Assert.Equal(1, IptablesForwardRule.FindInsertPosition([]));
     }
 
     /// <summary>moby#12294: <c>iptables -F</c> keeps the engine's chains and the policy, but not the rule that calls them.</summary>

@@ -47,7 +47,7 @@ public sealed class ListeningPortsTests : IDisposable
         var ports = await ListeningPorts.ReadAsync(_proc.FullName, Ct);
 
         var address = hostIp is null ? null : IPAddress.Parse(hostIp);
-        Assert.Equal(expected, ports.HolderOf(address, port, Enum.Parse<PortProtocol>(protocol, ignoreCase: true), []));
+        Assert.Equal(expected, ports.FindHolder(address, port, Enum.Parse<PortProtocol>(protocol, ignoreCase: true), []));
     }
 
     [Fact]
@@ -59,8 +59,8 @@ public sealed class ListeningPortsTests : IDisposable
 
         var ports = await ListeningPorts.ReadAsync(Ct);
 
-        Assert.EndsWith($"(pid {Environment.ProcessId}) on {endpoint}", ports.HolderOf(null, endpoint.Port, PortProtocol.Tcp, []), StringComparison.Ordinal);
-        Assert.Null(ports.HolderOf(null, endpoint.Port, PortProtocol.Tcp, [endpoint]));
+        Assert.EndsWith($"(pid {Environment.ProcessId}) on {endpoint}", ports.FindHolder(null, endpoint.Port, PortProtocol.Tcp, []), StringComparison.Ordinal);
+        Assert.Null(ports.FindHolder(null, endpoint.Port, PortProtocol.Tcp, [endpoint]));
     }
 
     private void Write(string file, string lines) =>

@@ -44,7 +44,7 @@ public sealed class NetworkFlowTests
     {
         var routes = new DesiredNftablesRuleset([new PortRoute(null, 5353, PortProtocol.Udp, [IPEndPoint.Parse("10.128.64.2:53")])], [])
         {
-            Mesh = MeshFirewallRules.Of(MeshTestData.LinkTo("10.128.64.0/18"), [], []),
+            Mesh = MeshFirewallRules.Build(MeshTestData.LinkTo("10.128.64.0/18"), [], []),
         };
         var flow = new NetworkFlow(PortProtocol.Udp, IPEndPoint.Parse(destination), IPEndPoint.Parse(answering), NftablesScriptBuilder.Mark | mark, []);
 

@@ -21,7 +21,7 @@ public sealed class NftablesListingParserTests
     {
         PublishedPortKey[] expected = [new(IPAddress.Loopback, 8080, PortProtocol.Tcp), new(null, 53, PortProtocol.Udp)];
 
-        Assert.Equal(expected, NftablesListingParser.In(Listing));
+        Assert.Equal(expected, NftablesListingParser.ParsePublishedPorts(Listing));
     }
 
     [Fact]
@@ -29,6 +29,6 @@ public sealed class NftablesListingParserTests
     {
         var listing = Listing.Replace("\"right\": 8080", "\"right\": {\"range\": [8080, 8082]}", StringComparison.Ordinal);
 
-        Assert.Equal([8080, 8081, 8082], NftablesListingParser.In(listing).Where(key => IPAddress.Loopback.Equals(key.HostIp)).Select(key => key.Port));
+        Assert.Equal([8080, 8081, 8082], NftablesListingParser.ParsePublishedPorts(listing).Where(key => IPAddress.Loopback.Equals(key.HostIp)).Select(key => key.Port));
     }
 }

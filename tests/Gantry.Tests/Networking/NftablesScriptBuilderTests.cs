@@ -32,7 +32,7 @@ public sealed class NftablesScriptBuilderTests
             new([IPAddress.Parse("10.1.0.3")], ["back"]),
         ];
 
-        var script = NftablesScriptBuilder.Write("gantry_x", new DesiredNftablesRuleset([], []) { Closed = InternalNetworkSubnets.Of(networks, clients) }, []);
+        var script = NftablesScriptBuilder.Write("gantry_x", new DesiredNftablesRuleset([], []) { Closed = InternalNetworkSubnets.Build(networks, clients) }, []);
 
         Assert.Contains($"elements = {{ {exits} }}", script, StringComparison.Ordinal);
         Assert.Contains("ip saddr 10.1.0.0/25 ip daddr != { 10.1.0.0/25 } ct direction original drop", script, StringComparison.Ordinal);

@@ -57,7 +57,7 @@ public sealed class PortRouteMappingResultTests
     [Fact]
     public void A_port_that_a_process_holds_is_left_to_it_and_named()
     {
-        var reading = PortRouteMappingResult.Of(
+        var reading = PortRouteMappingResult.Create(
             [Route(), Route(hostIp: "0.0.0.0", backend: 8080), Route(service: "api", port: 81)],
             [],
             route => route.Port == 80 ? "process nginx (pid 812) on 0.0.0.0:80" : null);
@@ -85,10 +85,10 @@ public sealed class PortRouteMappingResultTests
             new(new NetworkSpec("a"), "shop", "10.128.0.0/25", []), new(new NetworkSpec("b", External: true), Stack: null, Subnet: null, []),
         ];
 
-        Assert.Equal([IPNetwork.Parse("10.128.0.0/25")], PortRouteMappingResult.Of([], networks, _ => null).Routes.ContainerSubnets);
+        Assert.Equal([IPNetwork.Parse("10.128.0.0/25")], PortRouteMappingResult.Create([], networks, _ => null).Routes.ContainerSubnets);
     }
 
-    private static PortRouteMappingResult Read(params AssignedPortRoute[] routes) => PortRouteMappingResult.Of(routes, [], _ => null);
+    private static PortRouteMappingResult Read(params AssignedPortRoute[] routes) => PortRouteMappingResult.Create(routes, [], _ => null);
 
     private static AssignedPortRoute Route(string service = "web", string? hostIp = null, string protocol = "tcp", int port = 80, int backend = 80) =>
         new("shop", service, port, protocol, hostIp, [new PortRouteBackend("10.0.0.2", backend)]);

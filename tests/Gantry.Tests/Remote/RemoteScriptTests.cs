@@ -11,18 +11,18 @@ public sealed class RemoteScriptTests
     [Theory]
     [MemberData(nameof(Names))]
     public void The_binary_carries_each_and_each_stops_at_the_first_failure(string name) =>
-        Assert.Contains("\nset -eu\n", RemoteScript.Text(name), StringComparison.Ordinal);
+        Assert.Contains("\nset -eu\n", RemoteScript.ReadResource(name), StringComparison.Ordinal);
 
     [Fact]
     public void The_binary_carries_the_unit_as_it_is_packaged() => Assert.Equal(
-        File.ReadAllText(Path.Combine(Architecture.SourceTreeTests.Root(), "packaging", "systemd", "gantry-worker.service")), RemoteScript.Text("gantry-worker.service"));
+        File.ReadAllText(Path.Combine(Architecture.SourceTreeTests.Root(), "packaging", "systemd", "gantry-worker.service")), RemoteScript.ReadResource("gantry-worker.service"));
 
     [Fact]
     public void An_argument_stays_one_word_whatever_is_in_it_and_only_what_needs_root_goes_through_sudo()
     {
-        Assert.EndsWith(@" gantry 'it'\''s; $(id)' ''", RemoteScript.AwaitJoin.CommandLine(["it's; $(id)", ""], throughSudo: false), StringComparison.Ordinal);
-        Assert.StartsWith("sudo -n sh -c '", RemoteScript.AwaitJoin.CommandLine([], throughSudo: true), StringComparison.Ordinal);
-        Assert.StartsWith("sh -c '", RemoteScript.Inspect.CommandLine([], throughSudo: true), StringComparison.Ordinal);
+        Assert.EndsWith(@" gantry 'it'\''s; $(id)' ''", RemoteScript.AwaitJoin.BuildCommandLine(["it's; $(id)", ""], throughSudo: false), StringComparison.Ordinal);
+        Assert.StartsWith("sudo -n sh -c '", RemoteScript.AwaitJoin.BuildCommandLine([], throughSudo: true), StringComparison.Ordinal);
+        Assert.StartsWith("sh -c '", RemoteScript.Inspect.BuildCommandLine([], throughSudo: true), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class LocalNodeIdResolverTests : IDisposable
         tx.Put(other);
         tx.Put(own);
 
-        Assert.Equal(own.Id, LocalNodeIdResolver.In(_folder.Path, tx.State));
+        Assert.Equal(own.Id, LocalNodeIdResolver.Resolve(_folder.Path, tx.State));
         Assert.Equal($"{own.Id}", File.ReadAllText(Path));
     }
 
@@ -38,10 +38,10 @@ public sealed class LocalNodeIdResolverTests : IDisposable
         var earlier = new SampleObjects().Node("earlier") with { IsManager = true };
         tx.Put(earlier);
 
-        var made = LocalNodeIdResolver.In(_folder.Path, tx.State);
+        var made = LocalNodeIdResolver.Resolve(_folder.Path, tx.State);
 
         Assert.NotEqual(earlier.Id, made);
-        Assert.Equal(made, LocalNodeIdResolver.In(_folder.Path, tx.State));
+        Assert.Equal(made, LocalNodeIdResolver.Resolve(_folder.Path, tx.State));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Path));
         Assert.Equal([Path], Directory.GetFiles(_folder.Path));
     }
@@ -51,7 +51,7 @@ public sealed class LocalNodeIdResolverTests : IDisposable
     {
         File.WriteAllText(Path, "nonsense");
 
-        var refused = Assert.Throws<CliException>(() => LocalNodeIdResolver.In(_folder.Path, Snapshot.Empty));
+        var refused = Assert.Throws<CliException>(() => LocalNodeIdResolver.Resolve(_folder.Path, Snapshot.Empty));
 
         Assert.Contains(Path, refused.Message, StringComparison.Ordinal);
         Assert.NotNull(refused.Hint);

@@ -18,7 +18,7 @@ public sealed class NodeCredentialsProviderTests
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
-        var before = await rig.JoinedAsync(folder: folder);
+        var before = await rig.JoinClusterAsync(folder: folder);
 
         // Twice: the node knows neither the CA that signs now nor the one before.
         for (var rotation = 0; rotation < 2; rotation++)
@@ -27,7 +27,7 @@ public sealed class NodeCredentialsProviderTests
             await rig.RotateAsync(finish: true);
         }
 
-        var after = await Entry(rig, folder, await rig.TokenAsync()).CredentialsAsync(folder, Ct);
+        var after = await Entry(rig, folder, await rig.TokenAsync()).GetCredentialsAsync(folder, Ct);
 
         Assert.Equal(before.Id, after?.Id);
         Assert.Equal(rig.Authority.Fingerprints, after?.Fingerprints);
@@ -39,10 +39,10 @@ public sealed class NodeCredentialsProviderTests
         await using var rig = await LinkRig.StartAsync();
         await using var other = await LinkRig.StartAsync(seed: 3);
         var folder = rig.NewFolder();
-        var node = await rig.JoinedAsync(folder: folder);
+        var node = await rig.JoinClusterAsync(folder: folder);
 
         var token = await other.TokenAsync();
-        var refused = await Assert.ThrowsAsync<CliException>(() => Entry(other, folder, token).CredentialsAsync(folder, Ct));
+        var refused = await Assert.ThrowsAsync<CliException>(() => Entry(other, folder, token).GetCredentialsAsync(folder, Ct));
 
         Assert.Contains($"belongs to cluster {node.ClusterId}", refused.Message, StringComparison.Ordinal);
         Assert.Equal(node.Id, folder.Read()?.Id);
@@ -54,9 +54,9 @@ public sealed class NodeCredentialsProviderTests
     {
         await using var rig = await LinkRig.StartAsync();
         var (folder, token) = (rig.NewFolder(), await rig.TokenAsync());
-        var first = await Entry(rig, folder, token).CredentialsAsync(folder, Ct);
+        var first = await Entry(rig, folder, token).GetCredentialsAsync(folder, Ct);
 
-        var second = await Entry(rig, folder, token).CredentialsAsync(folder, Ct);
+        var second = await Entry(rig, folder, token).GetCredentialsAsync(folder, Ct);
 
         Assert.Equal(first?.Id, second?.Id);
         Assert.Equal(1, rig.Asked.Count(path => path == "/v1/link/join"));

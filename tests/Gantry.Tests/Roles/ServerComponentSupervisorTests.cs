@@ -14,7 +14,7 @@ public sealed class ServerComponentSupervisorTests
         var log = new ToldErrors();
         using var part = new Frail(breaks: 2);
 
-        var kept = new ServerComponentSupervisor(new EagerTime(ServerComponentSupervisor.RestartDelay), log).KeepAsync(part, stopping.Token);
+        var kept = new ServerComponentSupervisor(new EagerTime(ServerComponentSupervisor.RestartDelay), log).SuperviseAsync(part, stopping.Token);
         await part.Works.WaitAsync(stopping.Token);
         Assert.False(kept.IsCompleted);
         await stopping.CancelAsync();
@@ -29,7 +29,7 @@ public sealed class ServerComponentSupervisorTests
         var log = new ToldErrors();
         using var part = new Frail(breaks: 0) { EndsAtOnce = true };
 
-        await new ServerComponentSupervisor(new EagerTime(ServerComponentSupervisor.RestartDelay), log).KeepAsync(part, TestContext.Current.CancellationToken);
+        await new ServerComponentSupervisor(new EagerTime(ServerComponentSupervisor.RestartDelay), log).SuperviseAsync(part, TestContext.Current.CancellationToken);
 
         Assert.Empty(log.Told);
     }

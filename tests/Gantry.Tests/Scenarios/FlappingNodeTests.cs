@@ -23,7 +23,7 @@ public sealed class FlappingNodeTests
         await using var cluster = await ScenarioCluster.StartAsync(Ct);
         await ActAsync(cluster, "nodes 5", "drain n1", "drain n2", flapping.Length > 1 ? "drain n3" : "activate n3");
         await cluster.RunAsync("deploy shop", "  services: {web: {image: app, deploy: {replicas: 4}}}\n", Ct);
-        var first = Placed(cluster).ToDictionary(t => t.Id);
+        var first = GetPlacedTasks(cluster).ToDictionary(t => t.Id);
         Dictionary<TaskId, ServiceTask> moved = [];
 
         for (var second = 0; second < Seconds; second++)
@@ -36,20 +36,20 @@ public sealed class FlappingNodeTests
             }
 
             await ActAsync(cluster, "advance 1s");
-            foreach (var task in Placed(cluster).Where(t => !first.ContainsKey(t.Id)))
+            foreach (var task in GetPlacedTasks(cluster).Where(t => !first.ContainsKey(t.Id)))
                 moved.TryAdd(task.Id, task);
         }
 
         Assert.NotEmpty(moved);
         Assert.All(moved.Values, task => Assert.InRange(moved.Values.Count(other => other.Slot == task.Slot && IsWithinMinuteAfter(task, other)), 1, 2));
         await ActAsync(cluster, [.. flapping.Select(node => $"hear {node}"), string.Create(CultureInfo.InvariantCulture, $"advance {Seconds}s")]);
-        Assert.Equal([1, 2, 3, 4], Placed(cluster).Where(t => t is { Desired: DesiredTaskState.Running, State: TaskState.Running }).Select(t => t.Slot).Order());
+        Assert.Equal([1, 2, 3, 4], GetPlacedTasks(cluster).Where(t => t is { Desired: DesiredTaskState.Running, State: TaskState.Running }).Select(t => t.Slot).Order());
     }
 
     private static bool IsWithinMinuteAfter(ServiceTask task, ServiceTask other) =>
         other.CreatedAt >= task.CreatedAt && other.CreatedAt - task.CreatedAt < TimeSpan.FromMinutes(1);
 
-    private static IEnumerable<ServiceTask> Placed(ScenarioCluster cluster) => cluster.State.Tasks.Where(t => t.NodeId is not null);
+    private static IEnumerable<ServiceTask> GetPlacedTasks(ScenarioCluster cluster) => cluster.State.Tasks.Where(t => t.NodeId is not null);
 
     private static async Task ActAsync(ScenarioCluster cluster, params string[] commands)
     {

@@ -72,13 +72,13 @@ public sealed class RolloutPropertyTests
         cluster.Seen = state =>
         {
             var running = state.Tasks.Where(t => t.State == TaskState.Running).ToList();
-            Assert.True(running.Count <= replicas + (startsFirst ? atATime : 0), $"{story}: {running.Count} run at once\n{Told(state)}");
-            Assert.True(startsFirst || running.GroupBy(t => t.Slot).All(slot => slot.Count() == 1), $"{story}: a slot runs twice\n{Told(state)}");
+            Assert.True(running.Count <= replicas + (startsFirst ? atATime : 0), $"{story}: {running.Count} run at once\n{Describe(state)}");
+            Assert.True(startsFirst || running.GroupBy(t => t.Slot).All(slot => slot.Count() == 1), $"{story}: a slot runs twice\n{Describe(state)}");
             var least = startsFirst ? replicas : replicas - atATime;
-            Assert.True(running.Select(t => t.Slot).Distinct().Count() >= least, $"{story}: fewer than {least} slots serve\n{Told(state)}");
+            Assert.True(running.Select(t => t.Slot).Distinct().Count() >= least, $"{story}: fewer than {least} slots serve\n{Describe(state)}");
             var service = state.Services.Single();
             if (isCanary && service is { IsRollingBack: false, Rollout: { StepsDone: 0 } rollout })
-                Assert.True(running.Count(t => t.Revision == rollout.ToRevision) <= Math.Ceiling(0.3 * replicas), $"{story}: more than the first step allows are new\n{Told(state)}");
+                Assert.True(running.Count(t => t.Revision == rollout.ToRevision) <= Math.Ceiling(0.3 * replicas), $"{story}: more than the first step allows are new\n{Describe(state)}");
         };
         cluster.BeforeRestart = restarts is null ? null : state => restarts.Add(state.Services.Single());
         await DeployAsync(image, "2");
@@ -91,7 +91,7 @@ public sealed class RolloutPropertyTests
         await cluster.RunAsync("advance 30s", "", Ct);
         await cluster.RunAsync("advance 60s", "", Ct);
 
-        Assert.True(cluster.State.Deployments.All(d => d.State != DeploymentState.Running), $"{story}: a deployment has no end\n{Told(cluster.State)}");
+        Assert.True(cluster.State.Deployments.All(d => d.State != DeploymentState.Running), $"{story}: a deployment has no end\n{Describe(cluster.State)}");
         Assert.Null(cluster.State.Services.Single().Rollout);
         Assert.Equal(replicas, cluster.State.Tasks.Count(t => t.IsInService));
         Assert.Single(cluster.State.Tasks.Where(t => t.IsInService).Select(t => t.Revision).Distinct());
@@ -108,5 +108,5 @@ public sealed class RolloutPropertyTests
             """, Ct);
     }
 
-    private static string Told(Snapshot state) => string.Join('\n', state.Tasks.Select(t => $"{t.Name} v{t.Revision} {t.Desired}/{t.State}"));
+    private static string Describe(Snapshot state) => string.Join('\n', state.Tasks.Select(t => $"{t.Name} v{t.Revision} {t.Desired}/{t.State}"));
 }

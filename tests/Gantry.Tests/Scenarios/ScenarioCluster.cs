@@ -35,7 +35,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private const long Gibibyte = 1L << 30;
 
     private readonly ManualTime _time = new();
-    private readonly IdGenerator _ids = IdGenerator.Seeded(1);
+    private readonly IdGenerator _ids = IdGenerator.CreateSeeded(1);
     private readonly StateStore _store;
     private readonly ScenarioWorkers _workers;
     private readonly ScenarioVolumes _volumes;
@@ -65,7 +65,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     {
         var time = new ManualTime();
         return new ScenarioCluster(
-            await StateStore.OpenAsync(new MemoryBackend(limits), IdGenerator.Seeded(0), time, NullLogger<StateStore>.Instance, ct));
+            await StateStore.OpenAsync(new MemoryBackend(limits), IdGenerator.CreateSeeded(0), time, NullLogger<StateStore>.Instance, ct));
     }
 
     /// <param name="body">Indented lines below the command.</param>
@@ -86,10 +86,10 @@ internal sealed class ScenarioCluster : IAsyncDisposable
                 await SettleAsync(ct);
                 return "";
             case [("stop" or "start" or "pause" or "resume" or "promote" or "abort") and var verb, var stack] when !stack.Contains('_'):
-                await OfStackAsync(verb, stack, ct);
+                await RunStackStepAsync(verb, stack, ct);
                 return "";
             case [("drain" or "activate" or "hold" or "release" or "silence" or "hear" or "rm" or "label" or "disk" or "architecture") and var verb, .. var rest]:
-                await OfNodeAsync(verb, rest, ct);
+                await RunNodeStepAsync(verb, rest, ct);
                 return "";
             case ["scale", var service, var count]:
                 var id = State.Services.Single(s => s.FullName == service).Id;
@@ -98,7 +98,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             case ["rebalance", .. var rest]:
                 return await RebalanceAsync(rest, ct);
             case [("advance" or "away" or "clock") and var verb, var span]:
-                await PassAsync(verb, SecondsOf(span), ct);
+                await PassAsync(verb, ParseSeconds(span), ct);
                 return "";
             case ["exit", var task, var code, .. var node]:
                 await _workers.ExitAsync(task, int.Parse(code, CultureInfo.InvariantCulture), node.FirstOrDefault(), ct);
@@ -163,10 +163,10 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         ["show", "deployments"] => Deployments(),
         ["show", "deployment", var stack] => LastDeployment(stack),
         ["show", "runs"] => Runs(),
-        [("run" or "cancel" or "suspend" or "resume") and var verb, var service] => await OfJobAsync(verb, service, ct),
+        [("run" or "cancel" or "suspend" or "resume") and var verb, var service] => await RunJobStepAsync(verb, service, ct),
         ["show", "events"] => await EventsAsync(ct),
         ["volume", .. var rest] => await RunVolumeCommandAsync(rest, ct),
-        ["explain", var service] => Explained(service),
+        ["explain", var service] => Explain(service),
         ["leaving", var node] => Leaving(node),
         _ => throw new InvalidOperationException($"No such scenario command: {string.Join(' ', words)}"),
     };
@@ -185,7 +185,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
                 for (var i = 1; i <= count; i++)
                 {
                     var facts = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 4, 8 * Gibibyte, 100 * Gibibyte);
-                    tx.Put(new Node(_ids.NextNode(), $"n{i}", NodeState.Ready, NodeAvailability.Active, $"10.0.0.{i}", facts, i, Now) { KeyHash = $"key{i}" });
+                    tx.Put(new Node(_ids.CreateNodeId(), $"n{i}", NodeState.Ready, NodeAvailability.Active, $"10.0.0.{i}", facts, i, Now) { KeyHash = $"key{i}" });
                 }
 
                 return count;
@@ -203,14 +203,14 @@ internal sealed class ScenarioCluster : IAsyncDisposable
                 var from = tx.State.FindStack(stack)?.Revision ?? 0;
                 var now = Now;
                 tx.Put(new StackRevision(stack, from + 1, [], spec.Services, spec.Networks, spec.Volumes, now, "ana"));
-                tx.Put(new Deployment(_ids.NextDeployment(), stack, null, DeploymentTrigger.Deploy, from, from + 1, DeploymentState.Running, "ana", now));
+                tx.Put(new Deployment(_ids.CreateDeploymentId(), stack, null, DeploymentTrigger.Deploy, from, from + 1, DeploymentState.Running, "ana", now));
                 return PutStack(tx, stack, s => s with { Revision = from + 1 });
             },
             ct);
         await SettleAsync(ct);
     }
 
-    private async Task OfStackAsync(string verb, string stack, CancellationToken ct)
+    private async Task RunStackStepAsync(string verb, string stack, CancellationToken ct)
     {
         if (verb is "stop" or "start")
         {
@@ -218,7 +218,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             return;
         }
 
-        var deployment = _store.Current.DeploymentsOf(stack).Last(d => d.Service is null).Id;
+        var deployment = _store.Current.GetDeployments(stack).Last(d => d.Service is null).Id;
         Assert.IsType<ObjectChangeOutcome<Deployment>.Succeeded>(await _store.UpdateAsync(
             tx => RolloutControlOperation.Apply(tx, deployment, Enum.Parse<RolloutAction>(verb, ignoreCase: true), StackEtagPrecondition.None, new Actor("ana"), Now), ct));
         await SettleAsync(ct);
@@ -257,15 +257,15 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private async Task ReportAsync(string name, Func<NodeReport, NodeReport> say, CancellationToken ct)
     {
         var node = _store.Current.Nodes.Single(n => n.Name == name);
-        var images = _store.Current.TasksOn(node.Id).Where(t => t.Observed.ContainerId is not null)
+        var images = _store.Current.GetTasksOnNode(node.Id).Where(t => t.Observed.ContainerId is not null)
             .Select(t => _store.Current.FindRevision(t.ServiceId, t.Revision)!)
-            .Select(r => new NodeImage(r.ImageIdentity ?? r.Container.Image, Bytes: 1) { Tags = [ImageReferenceParser.Familiar(r.Container.Image)] });
+            .Select(r => new NodeImage(r.ImageIdentity ?? r.Container.Image, Bytes: 1) { Tags = [ImageReferenceParser.ToFamiliarName(r.Container.Image)] });
         var report = new NodeReport(node.Id, node.Facts, node.Usage, EngineProblem: null) { Images = [.. images.DistinctBy(i => i.Id)] };
         await new NodeRecordUpdater(_store, _manager.Clock).ApplyReportAsync(say(report), ct);
         await SettleAsync(ct);
     }
 
-    private static ConflictingPort HeldPortOf(string service, string port, string holder) =>
+    private static ConflictingPort GetHeldPort(string service, string port, string holder) =>
         service.Split('_') is [var stack, var name] && port.Split('/') is [var number, var protocol]
             ? new ConflictingPort(stack, name, int.Parse(number, CultureInfo.InvariantCulture), protocol, holder)
             : throw new InvalidOperationException($"Write stack_service and port/protocol, not {service} {port}.");
@@ -345,7 +345,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         throw new InvalidOperationException("The cluster does not come to rest: two rules undo each other.");
     }
 
-    private async Task OfNodeAsync(string verb, string[] words, CancellationToken ct)
+    private async Task RunNodeStepAsync(string verb, string[] words, CancellationToken ct)
     {
         switch (verb)
         {
@@ -367,7 +367,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
                 await ReportAsync(words[0], r => r with { Facts = r.Facts with { Architecture = words[1] } }, ct);
                 break;
             case "hold":
-                await ReportAsync(words[0], r => r with { HeldPorts = [HeldPortOf(words[1], words[2], string.Join(' ', words[3..]))] }, ct);
+                await ReportAsync(words[0], r => r with { HeldPorts = [GetHeldPort(words[1], words[2], string.Join(' ', words[3..]))] }, ct);
                 break;
             case "release":
                 await ReportAsync(words[0], r => r with { HeldPorts = [] }, ct);
@@ -383,7 +383,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     }
 
     private string Nodes() => string.Concat(_store.Current.Nodes.OrderBy(n => n.Name, StringComparer.Ordinal)
-        .Select(n => $"{n.Name} {n.State.ToString().ToLowerInvariant()}{(NodeDiskPressureDetector.ProblemOf(n) is { } problem ? $": {problem}" : "")}\n"));
+        .Select(n => $"{n.Name} {n.State.ToString().ToLowerInvariant()}{(NodeDiskPressureDetector.FindProblem(n) is { } problem ? $": {problem}" : "")}\n"));
 
     private string Tasks()
     {
@@ -395,7 +395,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             var health = task.Observed.Health == TaskHealth.None ? "" : $" {task.Observed.Health.ToString().ToLowerInvariant()}";
             var wait = task.NotBefore is { } due && due > Now ? $" in {(due - Now).TotalSeconds:0.#}s" : "";
             var name = task.Slot > 0 ? task.Name : $"{task.Stack}_{task.Service}";
-            lines.Append(CultureInfo.InvariantCulture, $"{name} v{task.Revision} {node} {task.Desired.ToString().ToLowerInvariant()}/{task.State.Word()}{health}{(task.IsLost ? " lost" : "")}{wait}");
+            lines.Append(CultureInfo.InvariantCulture, $"{name} v{task.Revision} {node} {task.Desired.ToString().ToLowerInvariant()}/{task.State.ToDisplayString()}{health}{(task.IsLost ? " lost" : "")}{wait}");
             lines.Append(task.State is TaskState.Running or TaskState.Ready ? "\n" : $": {task.Observed.Message}\n");
         }
 
@@ -405,14 +405,14 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     /// <summary>The live tasks of each service: slot, revision, and the state unless it is running.</summary>
     private string FormatSlots() => string.Concat(
         from service in State.Services.OrderBy(s => s.FullName, StringComparer.Ordinal)
-        let live = State.TasksOf(service.Id).Where(t => t.IsLive).OrderBy(t => t.Slot).ThenBy(t => t.Revision)
-        let slots = live.Select(t => $" {t.Slot}=v{t.Revision}{(t.State == TaskState.Running ? "" : $"({t.State.Word()})")}")
+        let live = State.GetTasks(service.Id).Where(t => t.IsLive).OrderBy(t => t.Slot).ThenBy(t => t.Revision)
+        let slots = live.Select(t => $" {t.Slot}=v{t.Revision}{(t.State == TaskState.Running ? "" : $"({t.State.ToDisplayString()})")}")
         select $"{service.FullName} at v{service.Revision}:{string.Concat(slots)}\n");
 
     /// <summary>The last deployment of the whole stack, as the command that waits for it reports it.</summary>
     private string FormatResult(string stack)
     {
-        var deployment = State.DeploymentsOf(stack).Last(d => d.Service is null);
+        var deployment = State.GetDeployments(stack).Last(d => d.Service is null);
         var reason = deployment.Reason is null ? "" : $": {deployment.Reason}";
         var notes = deployment.Services.Where(s => s.Blocked is not null && deployment.State != DeploymentState.Failed)
             .Select(s => $"  {s.Service}: {s.Blocked}\n");
@@ -431,39 +431,39 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private string Names()
     {
         var state = _store.Current;
-        var names = NetworkServiceAddresses.Of(state);
+        var names = NetworkServiceAddresses.Build(state);
         var lines = new StringBuilder();
         foreach (var service in state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal))
         {
-            var known = names.On($"{service.Stack}_default").Single(s => s.Service == service.Name).Replicas.Select(r => r.Address).ToHashSet();
-            var tasks = state.TasksOf(service.Id).Where(t => t.Observed.Addresses.Any(a => known.Contains(a.Address)));
+            var known = names.GetEndpoints($"{service.Stack}_default").Single(s => s.Service == service.Name).Replicas.Select(r => r.Address).ToHashSet();
+            var tasks = state.GetTasks(service.Id).Where(t => t.Observed.Addresses.Any(a => known.Contains(a.Address)));
             lines.Append(CultureInfo.InvariantCulture, $"{service.FullName}: {string.Join(", ", tasks.OrderBy(t => t.Slot).ThenBy(t => t.Revision).Select(t => $"{t.Slot} v{t.Revision}"))}\n");
         }
 
         return lines.ToString();
     }
 
-    private async Task<string> OfJobAsync(string verb, string fullName, CancellationToken ct)
+    private async Task<string> RunJobStepAsync(string verb, string fullName, CancellationToken ct)
     {
         var id = _store.Current.Services.Single(s => s.FullName == fullName).Id;
         var refusal = await _store.UpdateAsync(
             tx =>
             {
                 var context = new ChangeContext(tx, new Actor("ana"), Now, _ids);
-                return verb == "run" ? RefusalOf(JobOperations.Run(context, id, ServiceEtagPrecondition.None))
-                    : verb == "cancel" ? RefusalOf(JobOperations.Cancel(context, id, null, ServiceEtagPrecondition.None))
-                    : RefusalOf(JobOperations.Suspend(context, id, verb == "suspend", ServiceEtagPrecondition.None));
+                return verb == "run" ? DescribeRejection(JobOperations.Run(context, id, ServiceEtagPrecondition.None))
+                    : verb == "cancel" ? DescribeRejection(JobOperations.Cancel(context, id, null, ServiceEtagPrecondition.None))
+                    : DescribeRejection(JobOperations.Suspend(context, id, verb == "suspend", ServiceEtagPrecondition.None));
             },
             ct);
         await SettleAsync(ct);
         return refusal;
     }
 
-    private static string RefusalOf<T>(ObjectChangeOutcome<T> outcome) => outcome is ObjectChangeOutcome<T>.Rejected(var reason) ? $"{reason}\n" : "";
+    private static string DescribeRejection<T>(ObjectChangeOutcome<T> outcome) => outcome is ObjectChangeOutcome<T>.Rejected(var reason) ? $"{reason}\n" : "";
 
     private string Runs() => string.Concat(
         from service in _store.Current.Services.OrderBy(s => s.FullName, StringComparer.Ordinal)
-        from run in _store.Current.RunsOf(service.Id)
+        from run in _store.Current.GetRuns(service.Id)
         let due = run.ScheduledFor is { } at ? $" for {at:HH:mm}" : ""
         select $"{run.Name} v{run.Revision} {run.Trigger.ToString().ToLowerInvariant()}{due} {run.State.ToString().ToLowerInvariant()} {run.Succeeded}/{run.Wanted}{(run.Reason is null ? "" : $": {run.Reason}")}\n");
 
@@ -485,7 +485,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
 
     private string LastDeployment(string stack)
     {
-        var deployment = State.DeploymentsOf(stack).Last();
+        var deployment = State.GetDeployments(stack).Last();
         var lines = new StringBuilder($"{deployment.State}, allows: {(deployment.AllowedActions.Count > 0 ? string.Join(", ", deployment.AllowedActions) : "nothing")}\n".ToLowerInvariant());
         foreach (var task in deployment.Tasks)
         {
@@ -503,11 +503,11 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         return string.Concat(stored.Select(e => $"{e.Event.Type}: {e.Event.Message}\n"));
     }
 
-    private string Explained(string fullName)
+    private string Explain(string fullName)
     {
         var state = _store.Current;
         var service = state.Services.Single(s => s.FullName == fullName);
-        var explanation = ServiceExplainer.Of(state, service, Now).Explanation;
+        var explanation = ServiceExplainer.Explain(state, service, Now).Explanation;
         var warnings = explanation.Facts.Where(f => f.Name == TaskExplanationDetailCollector.EngineWarning).Select(f => $"{f.Name}: {f.Value}\n");
         return $"{explanation.Subject}: {explanation.State}\n{explanation.Summary}\n{string.Concat(warnings)}Fix: {explanation.Fix}\n";
     }
@@ -521,7 +521,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             return "";
         }
 
-        var plan = RebalancePlan.For(_store.Current, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, Now);
+        var plan = RebalancePlan.Create(_store.Current, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, Now);
         if (options is not ["dry-run"])
         {
             await _store.UpdateAsync(tx => RebalanceTasksOperation.Apply(tx, new RebalanceRequest(), default, new Actor("ana"), Now), ct);
@@ -534,9 +534,9 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private string Leaving(string name)
     {
         var state = _store.Current;
-        var left = DrainBlockerFinder.Of(state, state.Nodes.Single(n => n.Name == name).Id).ToList();
+        var left = DrainBlockerFinder.Find(state, state.Nodes.Single(n => n.Name == name).Id).ToList();
         return left.Count == 0 ? "nothing\n" : string.Concat(left.Select(t => $"{t.Task} {t.State}{(t.IsGone ? " gone" : "")}{(t.HasNoPlace ? " no place" : "")}: {t.Why}\n"));
     }
 
-    private static double SecondsOf(string span) => double.Parse(span.TrimEnd('s'), CultureInfo.InvariantCulture);
+    private static double ParseSeconds(string span) => double.Parse(span.TrimEnd('s'), CultureInfo.InvariantCulture);
 }

@@ -15,7 +15,7 @@ internal sealed class ScenarioManager : IDisposable
     public ScenarioManager(StateStore store, IdGenerator ids, TimeProvider machine)
     {
         _store = store;
-        Clock = MonotonicClock.After(store.Current, machine);
+        Clock = MonotonicClock.FromSnapshot(store.Current, machine);
         Inbox = new TaskStatusInbox(store, Clock, NullLogger<TaskStatusInbox>.Instance);
         Rounds = new ScenarioRounds(store, ids, Clock);
         _pulse = new NodeHeartbeatTracker(Clock);
@@ -32,7 +32,7 @@ internal sealed class ScenarioManager : IDisposable
     public async Task ListenAsync(IReadOnlySet<string> silent, CancellationToken ct)
     {
         foreach (var node in _store.Current.Nodes.Where(n => !silent.Contains(n.Name)))
-            _pulse.Beat(node.Id);
+            _pulse.RecordHeartbeat(node.Id);
         await _silence.ApplyAsync(_store, Clock, ct);
     }
 

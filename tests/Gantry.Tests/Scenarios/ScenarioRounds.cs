@@ -21,8 +21,8 @@ internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, Monotoni
     public async Task DecideAsync(CancellationToken ct)
     {
         var now = time.GetUtcNow();
-        var heard = ReconcileScope.At(store.ChangesAfter(_seen).SelectMany(s => s.Changes));
-        var look = heard.With(_rest).With(ReconcileScope.DueOf(_schedule, now));
+        var heard = ReconcileScope.FromChanges(store.GetChangesAfter(_seen).SelectMany(s => s.Changes));
+        var look = heard.With(_rest).With(ReconcileScope.TakeDue(_schedule, now));
         if (now >= _fullPassAt || _fullPassAt - now > FullPass)
         {
             look = ReconcileScope.Everything;
@@ -39,7 +39,7 @@ internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, Monotoni
                 return schedule;
             },
             ct));
-        _rest = isFull ? look : ReconcileScope.At([]);
+        _rest = isFull ? look : ReconcileScope.FromChanges([]);
     }
 
     /// <summary>What changed says where to look: a look at everything finds nothing more but what the cluster begins by itself.</summary>
@@ -51,7 +51,7 @@ internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, Monotoni
             tx =>
             {
                 ReconcileRound.Advance(tx, ReconcileScope.Everything, time.GetUtcNow(), ids, time.RunsSince);
-                return ChangeSet.Of(tx.State.Revision, tx).Changes.Select(c => $"{c.Key}").ToList();
+                return ChangeSet.FromTransaction(tx.State.Revision, tx).Changes.Select(c => $"{c.Key}").ToList();
             },
             ct);
         Assert.Empty(missed);

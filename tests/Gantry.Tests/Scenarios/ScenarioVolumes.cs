@@ -30,7 +30,7 @@ internal sealed class ScenarioVolumes(StateStore store, IdGenerator ids, Func<Da
             return;
         foreach (var node in store.Current.Nodes.Where(n => !silent.Contains(n.Name)).ToList())
         {
-            var assigned = store.Current.Volumes.Where(v => v.Nodes.Contains(node.Id)).ToDictionary(v => v.Name, v => v.GetSpecFor(node.Id));
+            var assigned = store.Current.Volumes.Where(v => v.Nodes.Contains(node.Id)).ToDictionary(v => v.Name, v => v.GetNodeSpec(node.Id));
             CreateVolumes(node, assigned);
             List<string> names = [.. _markers.Keys.Where(k => k.Node == node.Name).Select(k => k.Volume).Order(StringComparer.Ordinal)];
             List<VolumeCopy> copies =
@@ -93,10 +93,10 @@ internal sealed class ScenarioVolumes(StateStore store, IdGenerator ids, Func<Da
 
     private void CreateVolumes(Node node, Dictionary<string, VolumeSpec> assigned)
     {
-        foreach (var task in store.Current.TasksOn(node.Id).Where(t => t.HoldsResources).Select(t => NodeAssignments.CreateTask(store.Current, t)).OfType<AssignedTask>())
+        foreach (var task in store.Current.GetTasksOnNode(node.Id).Where(t => t.HoldsResources).Select(t => NodeAssignments.CreateTask(store.Current, t)).OfType<AssignedTask>())
         {
             var anonymous = task.Image == "declares" ? AnonymousVolume.GetPaths(task.Container, ["/data"]) : [];
-            var names = task.Container.VolumeNames().Concat(anonymous.Select(path => VolumeNameTemplate.Expand(AnonymousVolume.GetNameTemplate($"{task.Stack}_{task.Service}", path), task.Slot, node.Id)));
+            var names = task.Container.GetVolumeNames().Concat(anonymous.Select(path => VolumeNameTemplate.Expand(AnonymousVolume.GetNameTemplate($"{task.Stack}_{task.Service}", path), task.Slot, node.Id)));
             foreach (var name in names.Where(n => assigned.GetValueOrDefault(n) is not { } spec || (spec is { IsLocal: true, StaleUpTo: null } && VolumeCopyRules.DescribeMissing(spec) is null)))
                 _markers.TryAdd((node.Name, name), null);
         }

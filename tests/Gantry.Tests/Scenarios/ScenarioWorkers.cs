@@ -56,7 +56,7 @@ internal sealed class ScenarioWorkers(StateStore store, TimeProvider time, Func<
 
     /// <param name="name">Of a global service that of the service: the last one.</param>
     private ServiceTask Running(string name, NodeId? on = null) =>
-        store.Current.TasksOf(store.Current.Tasks.First(t => Is(t, name)).ServiceId).Last(t => Is(t, name) && t.State == TaskState.Running && (on ?? t.NodeId) == t.NodeId);
+        store.Current.GetTasks(store.Current.Tasks.First(t => Is(t, name)).ServiceId).Last(t => Is(t, name) && t.State == TaskState.Running && (on ?? t.NodeId) == t.NodeId);
 
     private static bool Is(ServiceTask task, string name) => (task.Slot > 0 ? task.Name : $"{task.Stack}_{task.Service}") == name;
 
@@ -88,15 +88,15 @@ internal sealed class ScenarioWorkers(StateStore store, TimeProvider time, Func<
             ( < TaskState.Ready, "kept") => Now(task, TaskState.Ready, "Ready to start.") with { ContainerId = "c" },
             ( < TaskState.Ready, _) => Now(task, TaskState.Ready, "Ready to start."),
             (TaskState.Ready, _) when task.Desired == DesiredTaskState.Ready => null,
-            (TaskState.Ready, "checked") => Started(task) with { Health = TaskHealth.Starting },
-            (TaskState.Ready, _) => Started(task),
+            (TaskState.Ready, "checked") => CreateRunningStatus(task) with { Health = TaskHealth.Starting },
+            (TaskState.Ready, _) => CreateRunningStatus(task),
             (TaskState.Running, "crash") => Now(task, TaskState.Failed, "Exited with code 1.") with { ExitCode = 1 },
             (TaskState.Running, "job") => Now(task, TaskState.Complete, "Exited with code 0.") with { ExitCode = 0 },
             _ => null,
         };
     }
 
-    private ObservedTaskStatus Started(ServiceTask task) => Now(task, TaskState.Running, "Running.") with
+    private ObservedTaskStatus CreateRunningStatus(ServiceTask task) => Now(task, TaskState.Running, "Running.") with
     {
         StartedAt = time.GetUtcNow(),
         Addresses = [new TaskAddress($"{task.Stack}_default", $"10.200.{++_addresses / 256}.{_addresses % 256}")],

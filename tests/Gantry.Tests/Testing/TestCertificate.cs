@@ -6,7 +6,7 @@ namespace Gantry.Tests.Testing;
 /// <summary>Self-signed certificates with their keys.</summary>
 internal static class TestCertificate
 {
-    public static Gantry.Model.Api.PutCertificateRequest For(string host, int days = 30)
+    public static Gantry.Model.Api.PutCertificateRequest Create(string host, int days = 30)
     {
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var names = new SubjectAlternativeNameBuilder();

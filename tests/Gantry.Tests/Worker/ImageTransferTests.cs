@@ -36,7 +36,7 @@ public sealed class ImageTransferTests : IAsyncDisposable
     public async Task When_a_sender_fails_another_one_continues()
     {
         _other.Engine.AddLocalImage(Image, new SimulatedImage());
-        var broken = IdGenerator.Seeded(3).NextNode();
+        var broken = IdGenerator.CreateSeeded(3).CreateNodeId();
         _worker.ImageStreams = _ => Task.FromResult(Serve(async (stream, request) =>
         {
             if (request.Failed.Contains(broken))
@@ -166,10 +166,10 @@ public sealed class ImageTransferTests : IAsyncDisposable
         const string asked = "sha256:1111111111111111111111111111111111111111111111111111111111111111";
 
         var refused = await Assert.ThrowsAsync<EngineException>(() => _worker.Node.Images.EnsureAsync(asked, new ContainerSpec("other:1"), _ => { }, Ct, content: "other"));
-        var same = await _worker.Node.Images.EnsureAsync(asked, new ContainerSpec("other:1"), _ => { }, Ct, ImageContentHash.HashOf(sent));
+        var same = await _worker.Node.Images.EnsureAsync(asked, new ContainerSpec("other:1"), _ => { }, Ct, ImageContentHash.Compute(sent));
 
         Assert.Contains("has different content", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(ImageContentHash.HashOf(sent), ImageContentHash.HashOf(same));
+        Assert.Equal(ImageContentHash.Compute(sent), ImageContentHash.Compute(same));
     }
 
     [Fact]

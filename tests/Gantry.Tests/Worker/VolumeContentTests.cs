@@ -21,7 +21,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     [Fact]
     public async Task What_was_backed_up_is_there_again_after_a_restore_and_no_container_is_left()
     {
-        Assert.Null(await RestoreAsync(await SealedAsync("a", "b")));
+        Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a", "b")));
 
         Assert.Equal(["volume/", "volume/a", "volume/b"], await SavedAsync());
         Assert.Empty(await _worker.Engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct));
@@ -34,8 +34,8 @@ public sealed class VolumeContentTests : IAsyncDisposable
     [InlineData("empty")]
     public async Task A_bad_archive_leaves_the_volume_as_it_was(string kind)
     {
-        Assert.Null(await RestoreAsync(await SealedAsync("a")));
-        var bad = await SealedAsync("b");
+        Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
+        var bad = await CreateSealedArchiveAsync("b");
         bad = kind switch
         {
             "damaged" => [.. bad[..600], (byte)(bad[600] ^ 1), .. bad[601..]],
@@ -52,10 +52,10 @@ public sealed class VolumeContentTests : IAsyncDisposable
     [Fact]
     public async Task An_interrupted_restore_leaves_the_volume_as_it_was()
     {
-        Assert.Null(await RestoreAsync(await SealedAsync("a")));
+        Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
         var (near, far) = DuplexStream.CreatePair();
         var restoring = _worker.Node.VolumeContents.ReceiveAsync(new VolumeSpec(Volume), isForced: false, mustBePlain: false, far, Ct);
-        await new ChunkedStreamWriter(near).WriteAsync((await SealedAsync("b")).AsMemory(0, 700), Ct);
+        await new ChunkedStreamWriter(near).WriteAsync((await CreateSealedArchiveAsync("b")).AsMemory(0, 700), Ct);
         await near.DisposeAsync();
 
         await Assert.ThrowsAsync<WorkerConnectionException>(() => restoring);
@@ -67,7 +67,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     public async Task A_volume_is_never_restored_under_a_container_that_Gantry_cannot_stop()
     {
         await RunUserAsync();
-        var archive = await SealedAsync("a");
+        var archive = await CreateSealedArchiveAsync("a");
 
         Assert.Contains("db", await RestoreAsync(archive), StringComparison.Ordinal);
         Assert.Contains("db", await RestoreAsync(archive, isForced: true), StringComparison.Ordinal);
@@ -76,7 +76,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     [Fact]
     public async Task A_volume_is_free_for_the_next_command_when_its_backup_ends()
     {
-        Assert.Null(await RestoreAsync(await SealedAsync("a")));
+        Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
         List<string> next = [];
         using var stream = new WatchedStream(onEnd: async () => next = await SavedAsync());
 
@@ -126,14 +126,14 @@ public sealed class VolumeContentTests : IAsyncDisposable
     public async Task A_volume_of_somebody_else_is_neither_read_nor_written_for_a_deployer()
     {
         await _worker.Engine.Volumes.CreateAsync(new Gantry.Worker.Docker.Wire.CreateVolumeRequest(Volume), Ct);
-        Assert.Null(await RestoreAsync(await SealedAsync("a")));
+        Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
         var (near, far) = DuplexStream.CreatePair();
 
         var sending = _worker.Node.VolumeContents.SendAsync(Volume, isPaused: false, mustBePlain: true, far, Ct);
 
         Assert.NotNull((await near.ReadMessageAsync<VolumeOperationResult>(Ct)).Problem);
         await sending;
-        Assert.NotNull(await RestoreAsync(await SealedAsync("b"), mustBePlain: true));
+        Assert.NotNull(await RestoreAsync(await CreateSealedArchiveAsync("b"), mustBePlain: true));
         Assert.Equal(["volume/", "volume/a"], await SavedAsync());
     }
 
@@ -162,7 +162,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
         return tar.ToArray();
     }
 
-    private static async Task<byte[]> SealedAsync(params string[] files)
+    private static async Task<byte[]> CreateSealedArchiveAsync(params string[] files)
     {
         using var archive = new MemoryStream();
         await VolumeArchiveChecksum.SealAsync(new MemoryStream(await TarAsync(files)), archive, Ct);

@@ -25,10 +25,10 @@ internal sealed class WorkerNode : IAsyncDisposable
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    private readonly IdGenerator _ids = IdGenerator.Seeded(7);
+    private readonly IdGenerator _ids = IdGenerator.CreateSeeded(7);
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _loops = [];
-    private readonly string _files = $"/dev/shm/gantry-test-{IdGenerator.Secure().NextTask()}";
+    private readonly string _files = $"/dev/shm/gantry-test-{IdGenerator.CreateSecure().CreateTaskId()}";
 
     public WorkerNode()
     {
@@ -38,7 +38,7 @@ internal sealed class WorkerNode : IAsyncDisposable
             Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(null), new ImageTransferClient(Engine, ct => ImageStreams(ct), Path.GetTempPath(), Time), Pulled, Time, NullLogger<NodeImagePuller>.Instance);
         Node = new TaskRunnerContext(
             Engine, Cluster, images, new NodeNetworkProvisioner(Engine, Cluster, () => Interfaces, Learn), new NodeVolumeProvisioner(Engine, Cluster),
-            new ProbeRunner(Engine, Time), new TaskStatusOutbox(), new ContainerStartLimiter(4), new WorkerIdentity(IdGenerator.Seeded(8).NextNode(), "n1", "192.0.2.1"))
+            new ProbeRunner(Engine, Time), new TaskStatusOutbox(), new ContainerStartLimiter(4), new WorkerIdentity(IdGenerator.CreateSeeded(8).CreateNodeId(), "n1", "192.0.2.1"))
         {
             Files = new TaskSecretFiles(_files, (kind, name, version, _) => Task.FromResult(Secrets.GetValueOrDefault((kind, name, version)) is { } value ? new SecretValue(value) : null)),
             ConnectionsOf = _ => Connections,
@@ -68,7 +68,7 @@ internal sealed class WorkerNode : IAsyncDisposable
     public int Connections { get; set; }
 
     /// <summary>Where the secrets of a task lie.</summary>
-    public string FilesOf(AssignedTask task) => Path.Combine(_files, task.Id.ToString());
+    public string GetFiles(AssignedTask task) => Path.Combine(_files, task.Id.ToString());
 
     /// <summary>Whether a client's first packet is on its way to a container.</summary>
     public bool IsSomebodyConnecting { get; set; }
@@ -96,7 +96,7 @@ internal sealed class WorkerNode : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     public AssignedTask NewTask(string image = "sim:runs", DesiredTaskState desired = DesiredTaskState.Running, TaskState observed = TaskState.Assigned, ContainerSpec? spec = null) =>
-        new(_ids.NextTask(), "shop", "web", _ids.NextService(), Slot: 1, Revision: 1, "hash", image,
+        new(_ids.CreateTaskId(), "shop", "web", _ids.CreateServiceId(), Slot: 1, Revision: 1, "hash", image,
             (spec ?? new ContainerSpec(image)) with { Image = image }, desired, observed);
 
     /// <summary>A runner whose loop ends with the test.</summary>
@@ -112,12 +112,12 @@ internal sealed class WorkerNode : IAsyncDisposable
     public Task RunnersEndedAsync() => Task.WhenAll(_loops);
 
     /// <summary>The newest that the worker would report of the task; null before the first.</summary>
-    public ObservedTaskStatus? Said(TaskId id) => Node.Outbox.Take().Reports.FirstOrDefault(r => r.Id == id)?.Observed;
+    public ObservedTaskStatus? FindStatus(TaskId id) => Node.Outbox.TakePending().Reports.FirstOrDefault(r => r.Id == id)?.Observed;
 
     public async Task<ObservedTaskStatus> SaysAsync(AssignedTask task, Func<ObservedTaskStatus, bool> claim)
     {
-        await UntilAsync(() => Said(task.Id) is { } said && claim(said), () => $"task said: {Said(task.Id)}");
-        return Said(task.Id) ?? throw new InvalidOperationException("It was said a moment ago.");
+        await UntilAsync(() => FindStatus(task.Id) is { } said && claim(said), () => $"task said: {FindStatus(task.Id)}");
+        return FindStatus(task.Id) ?? throw new InvalidOperationException("It was said a moment ago.");
     }
 
     public Task<ObservedTaskStatus> ReachesAsync(AssignedTask task, TaskState state) => SaysAsync(task, o => o.State == state);

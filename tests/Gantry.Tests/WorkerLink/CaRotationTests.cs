@@ -17,7 +17,7 @@ public sealed class CaRotationTests
     {
         await using var rig = await LinkRig.StartAsync();
         var before = rig.Authority.CertificatePem;
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         var old = rig.Connect(node.Certificate, before);
         await using (await old.ListenAsync("/v1/link/authority", Ct))
         {
@@ -37,11 +37,11 @@ public sealed class CaRotationTests
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
-        var node = await rig.JoinedAsync(folder: folder);
-        using var link = rig.LinkOf(node, folder);
+        var node = await rig.JoinClusterAsync(folder: folder);
+        using var link = rig.CreateClient(node, folder);
         using var renewal = new NodeCertificateRenewalLoop(link, TimeProvider.System, NullLogger<NodeCertificateRenewalLoop>.Instance);
         await renewal.StartAsync(Ct);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
         await using var assignments = link.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         Assert.True(await assignments.MoveNextAsync());
 
@@ -65,23 +65,23 @@ public sealed class CaRotationTests
     {
         await using var rig = await LinkRig.StartAsync();
         var (folder, away) = (rig.NewFolder(), rig.NewFolder());
-        var (here, gone) = (await rig.JoinedAsync("here", folder), await rig.JoinedAsync("gone", away));
-        using var link = rig.LinkOf(here, folder);
-        await link.HelloAsync(JoinTests.Hello(here), Ct);
+        var (here, gone) = (await rig.JoinClusterAsync("here", folder), await rig.JoinClusterAsync("gone", away));
+        using var link = rig.CreateClient(here, folder);
+        await link.RegisterAsync(JoinTests.Hello(here), Ct);
         await rig.RotateAsync();
 
         await link.RenewAsync(Ct);
-        await link.HeartbeatAsync(here.Id, new Heartbeat(1, 1), Ct);
+        await link.SendHeartbeatAsync(here.Id, new Heartbeat(1, 1), Ct);
         Assert.Equal(rig.Authority.Fingerprint, rig.Store.Current.Find(here.Id)!.Authority);
         Assert.NotNull(rig.Store.Current.Settings.CaRotation);
 
-        using var back = rig.LinkOf(gone, away);
-        await back.HelloAsync(JoinTests.Hello(gone), Ct);
+        using var back = rig.CreateClient(gone, away);
+        await back.RegisterAsync(JoinTests.Hello(gone), Ct);
         Assert.False(back.Credentials.IsOfNewest);
-        await back.HeartbeatAsync(gone.Id, new Heartbeat(1, 1), Ct);
-        await back.WhenBehind().WaitAsync(TimeSpan.FromSeconds(30), Ct);
+        await back.SendHeartbeatAsync(gone.Id, new Heartbeat(1, 1), Ct);
+        await back.WaitForCaChangeAsync().WaitAsync(TimeSpan.FromSeconds(30), Ct);
         await back.RenewAsync(Ct);
-        await back.HeartbeatAsync(gone.Id, new Heartbeat(1, 1), Ct);
+        await back.SendHeartbeatAsync(gone.Id, new Heartbeat(1, 1), Ct);
         await rig.WhenAsync(state => state.Settings.CaRotation is null);
     }
 
@@ -89,7 +89,7 @@ public sealed class CaRotationTests
     public async Task A_certificate_of_the_CA_before_is_good_until_the_end_and_refused_after_it_on_connections_that_are_open_too()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         await rig.RotateAsync();
         var open = rig.Connect(node.Certificate);
         await open.PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct);
@@ -107,18 +107,18 @@ public sealed class CaRotationTests
     public async Task A_machine_that_knows_the_CA_before_alone_is_told_what_to_do_after_the_end()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         await rig.RotateAsync();
         await rig.RotateAsync(finish: true);
 
-        var failed = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.LinkOf(node).HelloAsync(JoinTests.Hello(node), Ct));
+        var failed = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node), Ct));
 
         Assert.True(failed.IsRefused, failed.Message);
         Assert.Contains("Join again with a new token", failed.Message, StringComparison.Ordinal);
 
         await rig.RotateAsync();
         await rig.RotateAsync(finish: true);
-        failed = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.LinkOf(node).HelloAsync(JoinTests.Hello(node), Ct));
+        failed = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node), Ct));
         Assert.Contains("from an unknown CA", failed.Message, StringComparison.Ordinal);
     }
 
@@ -127,17 +127,17 @@ public sealed class CaRotationTests
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
-        var before = await rig.JoinedAsync(folder: folder);
+        var before = await rig.JoinClusterAsync(folder: folder);
         await rig.RotateAsync();
         await rig.RotateAsync(finish: true);
         var token = await rig.TokenAsync();
 
         Assert.False(folder.HasKnown(token.Authority));
-        Assert.Equal(before.ClusterId, await new ClusterJoinClient(folder, TimeProvider.System).ClusterAsync(rig.Manager, token, Ct));
+        Assert.Equal(before.ClusterId, await new ClusterJoinClient(folder, TimeProvider.System).FetchClusterIdAsync(rig.Manager, token, Ct));
         var after = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(rig.Manager, token, "web", "192.0.2.7", Ct);
 
         Assert.Equal(before.Id, after.Id);
-        await rig.LinkOf(after).HelloAsync(JoinTests.Hello(after), Ct);
+        await rig.CreateClient(after).RegisterAsync(JoinTests.Hello(after), Ct);
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class CaRotationTests
     {
         await using var rig = await LinkRig.StartAsync();
         var (one, other) = (await rig.TokenAsync(), await rig.TokenAsync());
-        await rig.JoinedAsync("holds-it-open");
+        await rig.JoinClusterAsync("holds-it-open");
         await rig.RotateAsync();
         var meanwhile = await rig.TokenAsync();
 
@@ -154,7 +154,7 @@ public sealed class CaRotationTests
 
         Assert.Equal((rig.Authority.Fingerprint, true), (meanwhile.Authority, joined.IsOfNewest));
         await rig.RotateAsync(finish: true);
-        Assert.Contains("its CA was rotated after the token was created", (await rig.RefusedAsync(other)).Message, StringComparison.Ordinal);
+        Assert.Contains("its CA was rotated after the token was created", (await rig.AssertRejectedAsync(other)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -162,12 +162,12 @@ public sealed class CaRotationTests
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
-        var node = await rig.JoinedAsync(folder: folder);
-        await rig.JoinedAsync("holds-it-open");
+        var node = await rig.JoinClusterAsync(folder: folder);
+        await rig.JoinClusterAsync("holds-it-open");
         await rig.RotateAsync();
-        using var link = rig.LinkOf(node, folder);
+        using var link = rig.CreateClient(node, folder);
         await link.RenewAsync(Ct);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
 
         await rig.Connect(node.Certificate).PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct);
 
@@ -179,9 +179,9 @@ public sealed class CaRotationTests
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
-        var node = await rig.JoinedAsync(folder: folder);
-        using var link = rig.LinkOf(node, folder);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        var node = await rig.JoinClusterAsync(folder: folder);
+        using var link = rig.CreateClient(node, folder);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
         await using var assignments = link.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         Assert.True(await assignments.MoveNextAsync());
 
@@ -203,7 +203,7 @@ public sealed class CaRotationTests
     public async Task Removing_the_last_node_that_is_missing_ends_the_rotation()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         await rig.RotateAsync();
 
         await rig.Store.UpdateAsync(tx => tx.Remove(node.Id), Ct);
@@ -215,7 +215,7 @@ public sealed class CaRotationTests
     public async Task A_rotation_that_is_under_way_is_not_begun_again_and_one_that_is_over_can_be_repeated()
     {
         await using var rig = await LinkRig.StartAsync();
-        await rig.JoinedAsync();
+        await rig.JoinClusterAsync();
         await rig.RotateAsync();
         var first = rig.Authority.Fingerprint;
         await rig.RotateAsync();
@@ -234,7 +234,7 @@ public sealed class CaRotationTests
         await using var rig = await LinkRig.StartAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ChosenNodeCertificateLife = TimeSpan.FromHours(1) }), Ct);
 
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
 
         var now = TimeProvider.System.GetUtcNow();
         Assert.Equal(now + TimeSpan.FromMinutes(60), new DateTimeOffset(node.Certificate.NotAfter), TimeSpan.FromMinutes(1));
@@ -248,7 +248,7 @@ public sealed class CaRotationTests
         late.CancelAfter(TimeSpan.FromSeconds(30));
         while (!holds())
         {
-            await link.HeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+            await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
             await timer.WaitForNextTickAsync(late.Token);
         }
     }

@@ -12,7 +12,7 @@ public sealed class ContextFollowsTests
     public async Task A_context_takes_over_the_next_CA_by_itself_during_the_rotation_and_after_it(bool isOver)
     {
         await using var rig = await LinkRig.StartAsync();
-        await rig.JoinedAsync("holds-it-open");
+        await rig.JoinClusterAsync("holds-it-open");
         using var home = new TempFolder();
         var file = Written(rig, home);
         await rig.RotateAsync();

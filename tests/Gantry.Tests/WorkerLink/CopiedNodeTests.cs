@@ -17,7 +17,7 @@ public sealed class CopiedNodeTests
     public async Task A_stream_ends_with_the_session_of_its_worker_though_a_machine_that_lost_power_never_closes_it()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         await using var before = rig.Sessions.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         await before.MoveNextAsync();
         var opening = rig.Sessions.OpenAsync(node.Id, new WorkerStreamRequest("s1", WorkerStreamType.Logs), Ct);
@@ -35,14 +35,14 @@ public sealed class CopiedNodeTests
     public async Task A_copy_is_refused_while_the_first_machine_is_there_and_both_are_named_once()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
-        using var first = rig.LinkOf(node);
+        var node = await rig.JoinClusterAsync();
+        using var first = rig.CreateClient(node);
         var listening = await BeginAsync(first, node, answers: true, Ct);
-        using var copy = rig.LinkOf(node);
+        using var copy = rig.CreateClient(node);
 
         for (var dialled = 0; dialled < 3; dialled++)
         {
-            var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => copy.HelloAsync(Hello(node, "two", There), Ct));
+            var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => copy.RegisterAsync(Hello(node, "two", There), Ct));
             Assert.True(refused.IsRefused, refused.Message);
             Assert.Contains("Delete node.key and node.json in the copy", refused.Message, StringComparison.Ordinal);
         }
@@ -57,13 +57,13 @@ public sealed class CopiedNodeTests
     public async Task A_worker_that_was_restarted_gets_in_at_once()
     {
         await using var rig = await LinkRig.StartAsync(new ManualTime(TimeProvider.System.GetUtcNow()));
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         using var process = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        using var before = rig.LinkOf(node);
+        using var before = rig.CreateClient(node);
         var listening = await BeginAsync(before, node, answers: true, process.Token);
 
         await process.CancelAsync();
-        await rig.LinkOf(node).HelloAsync(Hello(node, "two", Here), Ct);
+        await rig.CreateClient(node).RegisterAsync(Hello(node, "two", Here), Ct);
 
         await listening;
         Assert.Empty(await rig.EventsAsync(EventType.NodeRefused));
@@ -73,12 +73,12 @@ public sealed class CopiedNodeTests
     public async Task A_worker_whose_line_was_cut_dials_again_and_gets_in_at_once()
     {
         await using var rig = await LinkRig.StartAsync(new ManualTime(TimeProvider.System.GetUtcNow()));
-        var node = await rig.JoinedAsync();
-        using var cut = rig.LinkOf(node);
+        var node = await rig.JoinClusterAsync();
+        using var cut = rig.CreateClient(node);
         await BeginAsync(cut, node, answers: false, Ct);
 
-        using var again = rig.LinkOf(node);
-        await again.HelloAsync(Hello(node, "one", Here), Ct);
+        using var again = rig.CreateClient(node);
+        await again.RegisterAsync(Hello(node, "one", Here), Ct);
         await BeginAsync(again, node, answers: true, Ct);
     }
 
@@ -87,11 +87,11 @@ public sealed class CopiedNodeTests
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
-        var node = await rig.JoinedAsync();
-        using var dead = rig.LinkOf(node);
+        var node = await rig.JoinClusterAsync();
+        using var dead = rig.CreateClient(node);
         await BeginAsync(dead, node, answers: false, Ct);
 
-        var hello = rig.LinkOf(node).HelloAsync(Hello(node, "two", Here), Ct);
+        var hello = rig.CreateClient(node).RegisterAsync(Hello(node, "two", Here), Ct);
         while (!hello.IsCompleted)
         {
             time.Advance(TimeSpan.FromSeconds(1));
@@ -106,7 +106,7 @@ public sealed class CopiedNodeTests
     /// <returns>Goes on as long as the session of the first process does.</returns>
     private static async Task<Task> BeginAsync(HttpsManagerClient link, NodeCredentials node, bool answers, CancellationToken ct)
     {
-        await link.HelloAsync(Hello(node, "one", Here), ct);
+        await link.RegisterAsync(Hello(node, "one", Here), ct);
         var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var listening = ListenAsync(link, node, answers, began, ct);
         await began.Task.WaitAsync(TimeSpan.FromSeconds(30), ct);

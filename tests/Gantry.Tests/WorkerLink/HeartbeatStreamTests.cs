@@ -17,13 +17,13 @@ public sealed class HeartbeatStreamTests
     public async Task A_node_that_was_removed_is_told_so_at_its_next_sign_of_life()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         using var pulse = await OpenAsync(rig, node, TimeProvider.System);
-        await pulse.BeatAsync(new Heartbeat(1, 1), Ct);
+        await pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
 
         await rig.Store.UpdateAsync(tx => tx.Remove(node.Id), Ct);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => pulse.BeatAsync(new Heartbeat(1, 1), Ct));
+        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct));
         Assert.True(refused.IsRefused);
         Assert.Contains("was removed from the cluster", refused.Message, StringComparison.Ordinal);
     }
@@ -32,14 +32,14 @@ public sealed class HeartbeatStreamTests
     public async Task A_node_that_did_not_follow_the_CA_is_heard_no_more_after_the_end()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         using var pulse = await OpenAsync(rig, node, TimeProvider.System);
         await rig.RotateAsync();
-        await pulse.BeatAsync(new Heartbeat(1, 1), Ct);
+        await pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
 
         await rig.RotateAsync(finish: true);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => pulse.BeatAsync(new Heartbeat(1, 1), Ct));
+        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct));
         Assert.True(refused.IsRefused);
         Assert.Contains("issued by a CA that has been replaced", refused.Message, StringComparison.Ordinal);
     }
@@ -49,13 +49,13 @@ public sealed class HeartbeatStreamTests
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         using var pulse = await OpenAsync(rig, node, time);
 
         var refused = await Assert.ThrowsAsync<WorkerConnectionException>(async () =>
         {
             for (var i = 0; i < 1_000; i++)
-                await pulse.BeatAsync(new Heartbeat(1, 1), Ct);
+                await pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
         });
 
         Assert.True(refused.IsRefused);
@@ -66,15 +66,15 @@ public sealed class HeartbeatStreamTests
     public async Task Which_CAs_hold_is_said_at_first_and_when_it_changes()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         await HelloAsync(rig, node);
         await using var line = await rig.Connect(node.Certificate).OpenAsync($"/v1/link/{node.Id}/pulse", Ct);
         using var answers = new StreamReader(line, leaveOpen: true);
 
-        var first = await AskAsync(line, answers, """{"term":1,"version":1}""");
-        var second = await AskAsync(line, answers, """{"term":1,"version":1}""");
+        var first = await ExchangeAsync(line, answers, """{"term":1,"version":1}""");
+        var second = await ExchangeAsync(line, answers, """{"term":1,"version":1}""");
         await rig.RotateAsync();
-        var third = await AskAsync(line, answers, """{"term":1,"version":1}""");
+        var third = await ExchangeAsync(line, answers, """{"term":1,"version":1}""");
 
         Assert.Contains(node.Fingerprints, first, StringComparison.Ordinal);
         Assert.Equal("{}", second);
@@ -85,14 +85,14 @@ public sealed class HeartbeatStreamTests
     public async Task How_often_a_node_is_to_be_heard_is_said_again_when_it_changes()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
-        using var link = rig.LinkOf(node);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        var node = await rig.JoinClusterAsync();
+        using var link = rig.CreateClient(node);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        var first = await link.HeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
-        var second = await link.HeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+        var first = await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+        var second = await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ChosenLiveness = HeartbeatSettings.Default with { HeartbeatEvery = TimeSpan.FromSeconds(1.5) } }), Ct);
-        var third = await link.HeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+        var third = await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
 
         Assert.Equal([1, 1, 1.5], new[] { first, second, third }.Select(said => said.HeartbeatEvery?.TotalSeconds ?? 0));
     }
@@ -105,12 +105,12 @@ public sealed class HeartbeatStreamTests
     public async Task What_is_no_sign_of_life_ends_the_line_with_words()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         await HelloAsync(rig, node);
         await using var line = await rig.Connect(node.Certificate).OpenAsync($"/v1/link/{node.Id}/pulse", Ct);
         using var answers = new StreamReader(line, leaveOpen: true);
 
-        Assert.Contains("Invalid heartbeat", await AskAsync(line, answers, "nonsense"), StringComparison.Ordinal);
+        Assert.Contains("Invalid heartbeat", await ExchangeAsync(line, answers, "nonsense"), StringComparison.Ordinal);
         Assert.Null(await answers.ReadLineAsync(Ct));
     }
 
@@ -122,7 +122,7 @@ public sealed class HeartbeatStreamTests
         var (near, far) = Line();
         using var pulse = new HeartbeatStream(over, near, time);
         using var manager = new StreamReader(far);
-        var beat = pulse.BeatAsync(new Heartbeat(1, 1), Ct);
+        var beat = pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
 
         for (var second = 0; second < 10; second++)
         {
@@ -144,7 +144,7 @@ public sealed class HeartbeatStreamTests
         var (near, far) = Line();
         await using var manager = far;
         using var pulse = new HeartbeatStream(over, near, time);
-        var beat = pulse.BeatAsync(new Heartbeat(1, 1), Ct);
+        var beat = pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
 
         for (var second = 0; second < 5; second++)
         {
@@ -178,7 +178,7 @@ public sealed class HeartbeatStreamTests
         return await HeartbeatStream.OpenAsync(rig.Connect(node.Certificate), node.Id, time, Ct);
     }
 
-    private static async Task<string?> AskAsync(Stream line, StreamReader answers, string asked)
+    private static async Task<string?> ExchangeAsync(Stream line, StreamReader answers, string asked)
     {
         await line.WriteAsync(Encoding.UTF8.GetBytes($"{asked}\n"), Ct);
         return await answers.ReadLineAsync(Ct);

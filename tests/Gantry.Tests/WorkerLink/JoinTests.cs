@@ -17,8 +17,8 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
 
-        var credentials = await rig.JoinedAsync("web");
-        var welcome = await rig.LinkOf(credentials).HelloAsync(Hello(credentials), Ct);
+        var credentials = await rig.JoinClusterAsync("web");
+        var welcome = await rig.CreateClient(credentials).RegisterAsync(Hello(credentials), Ct);
 
         var node = Assert.Single(rig.Store.Current.Nodes);
         Assert.Equal((node.Id, "web", NodeState.Ready, false), (credentials.Id, node.Name, node.State, node.IsManager));
@@ -33,7 +33,7 @@ public sealed class JoinTests
         var token = await rig.TokenAsync();
         await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(rig.Manager, token, "one", "192.0.2.1", Ct);
 
-        var refused = await rig.RefusedAsync(token);
+        var refused = await rig.AssertRejectedAsync(token);
 
         Assert.Contains("already been used", refused.Message, StringComparison.Ordinal);
         Assert.Single(rig.Store.Current.Nodes);
@@ -59,8 +59,8 @@ public sealed class JoinTests
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
 
-        var first = await rig.JoinedAsync("web", folder);
-        var again = await rig.JoinedAsync("other", folder);
+        var first = await rig.JoinClusterAsync("web", folder);
+        var again = await rig.JoinClusterAsync("other", folder);
 
         Assert.Equal((first.Id, "web"), (again.Id, again.Name));
         Assert.Single(rig.Store.Current.Nodes);
@@ -71,8 +71,8 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
 
-        var first = await rig.JoinedAsync("web");
-        var second = await rig.JoinedAsync("web");
+        var first = await rig.JoinClusterAsync("web");
+        var second = await rig.JoinClusterAsync("web");
 
         Assert.NotEqual(first.Id, second.Id);
         Assert.Equal(("web", "web-2"), (first.Name, second.Name));
@@ -85,7 +85,7 @@ public sealed class JoinTests
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.TokenAsync();
 
-        var refused = await rig.RefusedAsync(token with { Secret = new string('0', 32) });
+        var refused = await rig.AssertRejectedAsync(token with { Secret = new string('0', 32) });
 
         Assert.Contains("Unknown join token", refused.Message, StringComparison.Ordinal);
         Assert.Equal(1, Assert.Single(rig.Store.Current.JoinTokens).UsesLeft);
@@ -96,7 +96,7 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
 
-        await rig.RefusedAsync(new EncodedJoinToken(rig.Authority.Fingerprint, IdGenerator.Seeded(9).NextJoinToken(), new string('0', 32)));
+        await rig.AssertRejectedAsync(new EncodedJoinToken(rig.Authority.Fingerprint, IdGenerator.CreateSeeded(9).CreateJoinTokenId(), new string('0', 32)));
 
         Assert.Empty(await rig.EventsAsync(EventType.NodeRefused));
     }
@@ -109,7 +109,7 @@ public sealed class JoinTests
         var token = await rig.TokenAsync(TimeSpan.FromMinutes(5));
 
         time.Advance(TimeSpan.FromMinutes(6));
-        var refused = await rig.RefusedAsync(token);
+        var refused = await rig.AssertRejectedAsync(token);
 
         Assert.Contains("the time on this manager is", refused.Message, StringComparison.Ordinal);
     }
@@ -122,7 +122,7 @@ public sealed class JoinTests
 
         await rig.Tokens.RevokeAsync(token.Id, default, new Actor("ana"), dryRun: false, Ct);
 
-        Assert.Contains("revoked", (await rig.RefusedAsync(token)).Message, StringComparison.Ordinal);
+        Assert.Contains("revoked", (await rig.AssertRejectedAsync(token)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -130,9 +130,9 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.TokenAsync();
-        var request = new JoinRequest(token.Id, token.Secret, NodeRole.Manager, rig.NewFolder().SigningRequest(), "web", "192.0.2.1");
+        var request = new JoinRequest(token.Id, token.Secret, NodeRole.Manager, rig.NewFolder().CreateSigningRequest(), "web", "192.0.2.1");
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.Connect(null).AskAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct));
+        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.Connect(null).CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct));
 
         Assert.Contains("is for a worker", refused.Message, StringComparison.Ordinal);
         Assert.Empty(rig.Store.Current.Nodes);
@@ -146,7 +146,7 @@ public sealed class JoinTests
         await using var other = await LinkRig.StartAsync();
         var token = await other.TokenAsync();
 
-        var refused = await rig.RefusedAsync(token);
+        var refused = await rig.AssertRejectedAsync(token);
 
         Assert.Contains("does not match the join token", refused.Message, StringComparison.Ordinal);
         Assert.Equal(["/v1/link/authority"], rig.Asked);
@@ -161,7 +161,7 @@ public sealed class JoinTests
         var forged = new System.Security.Cryptography.X509Certificates.CertificateRequest("CN=manager, OU=managers, O=gantry", key, System.Security.Cryptography.HashAlgorithmName.SHA256);
         var request = new JoinRequest(token.Id, token.Secret, NodeRole.Worker, forged.CreateSigningRequestPem(), "web", "192.0.2.1");
 
-        var answer = await rig.Connect(null).AskAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct);
+        var answer = await rig.Connect(null).CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct);
 
         using var certificate = System.Security.Cryptography.X509Certificates.X509Certificate2.CreateFromPem(answer.Certificate);
         Assert.Equal($"CN={answer.NodeId}", certificate.Subject);
@@ -175,8 +175,8 @@ public sealed class JoinTests
         var time = new ManualTime(TimeProvider.System.GetUtcNow() + TimeSpan.FromHours(hours));
         await using var rig = await LinkRig.StartAsync(time, isWrong: true);
 
-        var credentials = await rig.JoinedAsync();
-        await rig.LinkOf(credentials).HelloAsync(Hello(credentials), Ct);
+        var credentials = await rig.JoinClusterAsync();
+        await rig.CreateClient(credentials).RegisterAsync(Hello(credentials), Ct);
 
         Assert.Equal(NodeState.Ready, Assert.Single(rig.Store.Current.Nodes).State);
     }

@@ -36,7 +36,7 @@ internal sealed class LinkRig : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-link-");
     private readonly List<IDisposable> _owned = [];
-    private readonly IdGenerator _ids = IdGenerator.Seeded(1);
+    private readonly IdGenerator _ids = IdGenerator.CreateSeeded(1);
     private readonly WebApplication _app;
     private readonly TaskStatusInbox _inbox;
     private readonly CancellationTokenSource _ending = new();
@@ -48,8 +48,8 @@ internal sealed class LinkRig : IAsyncDisposable
     private LinkRig(StateStore store, TimeProvider time, TimeProvider shownTime)
     {
         Store = store;
-        Authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.In(_folder.FullName), time.GetUtcNow());
-        _admin = AdminToken.Open(EncryptionKeyStore.In(_folder.FullName));
+        Authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName), time.GetUtcNow());
+        _admin = AdminToken.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName));
         _inbox = new TaskStatusInbox(store, time, NullLogger<TaskStatusInbox>.Instance);
         Sessions = new WorkerSessions(
             store, _inbox, new NodeRecordUpdater(store, time), new NodeHeartbeatTracker(time), Usages, new PendingWorkerStreams(), Logins.GetValueOrDefault, value => value,
@@ -91,7 +91,7 @@ internal sealed class LinkRig : IAsyncDisposable
     public static async Task<LinkRig> StartAsync(TimeProvider? time = null, bool isWrong = false, int seed = 2)
     {
         var clock = time ?? TimeProvider.System;
-        var rig = new LinkRig(await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(seed), clock, NullLogger<StateStore>.Instance, Ct), clock, isWrong ? clock : TimeProvider.System);
+        var rig = new LinkRig(await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(seed), clock, NullLogger<StateStore>.Instance, Ct), clock, isWrong ? clock : TimeProvider.System);
         await rig._inbox.StartAsync(Ct);
         await rig._app.StartAsync(Ct);
         return rig;
@@ -104,10 +104,10 @@ internal sealed class LinkRig : IAsyncDisposable
     /// <summary>A data folder that has joined nothing yet.</summary>
     public NodeCredentialsStore NewFolder() => new(_folder.CreateSubdirectory($"node{_folders++}").FullName);
 
-    public async Task<NodeCredentials> JoinedAsync(string hostname = "web", NodeCredentialsStore? folder = null) =>
+    public async Task<NodeCredentials> JoinClusterAsync(string hostname = "web", NodeCredentialsStore? folder = null) =>
         await new ClusterJoinClient(folder ?? NewFolder(), TimeProvider.System).JoinAsync(Manager, await TokenAsync(), hostname, "192.0.2.7", Ct);
 
-    public async Task<WorkerConnectionException> RefusedAsync(EncodedJoinToken token, string hostname = "web")
+    public async Task<WorkerConnectionException> AssertRejectedAsync(EncodedJoinToken token, string hostname = "web")
     {
         var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => new ClusterJoinClient(NewFolder(), TimeProvider.System).JoinAsync(Manager, token, hostname, "192.0.2.7", Ct));
         Assert.True(refused.IsRefused, refused.Message);
@@ -118,7 +118,7 @@ internal sealed class LinkRig : IAsyncDisposable
     public ManagerConnection Connect(X509Certificate2? certificate) => Connect(certificate, Authority.CertificatePem);
 
     /// <param name="folder">That of the node, where it is to be kept what it learns.</param>
-    public HttpsManagerClient LinkOf(NodeCredentials credentials, NodeCredentialsStore? folder = null)
+    public HttpsManagerClient CreateClient(NodeCredentials credentials, NodeCredentialsStore? folder = null)
     {
         var link = new HttpsManagerClient(folder ?? NewFolder(), credentials, TimeProvider.System);
         _owned.Add(link);
@@ -135,7 +135,7 @@ internal sealed class LinkRig : IAsyncDisposable
     public async Task WhenAsync(Func<Snapshot, bool> holds)
     {
         for (var state = Store.Current; !holds(state); state = Store.Current)
-            await Store.ChangedAsync(state.Revision, Ct).WaitAsync(TimeSpan.FromSeconds(30), Ct);
+            await Store.WaitForChangeAsync(state.Revision, Ct).WaitAsync(TimeSpan.FromSeconds(30), Ct);
     }
 
     /// <summary>A connection that trusts these CAs alone.</summary>
@@ -143,7 +143,7 @@ internal sealed class LinkRig : IAsyncDisposable
     {
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(trusted);
-        var connection = new ManagerConnection(Manager, ManagerCertificateValidator.Options(authorities, certificate), TimeProvider.System);
+        var connection = new ManagerConnection(Manager, ManagerCertificateValidator.CreateOptions(authorities, certificate), TimeProvider.System);
         _owned.Add(connection);
         return connection;
     }
@@ -172,7 +172,7 @@ internal sealed class LinkRig : IAsyncDisposable
         {
             if ((await EventsAsync(EventType.NodeRefused)).Any(e => e.Contains(words, StringComparison.Ordinal)))
                 return;
-            await Store.ChangedAsync(state.Revision, Ct).WaitAsync(TimeSpan.FromSeconds(30), Ct);
+            await Store.WaitForChangeAsync(state.Revision, Ct).WaitAsync(TimeSpan.FromSeconds(30), Ct);
         }
     }
 
@@ -194,7 +194,7 @@ internal sealed class LinkRig : IAsyncDisposable
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         var system = new ServerRuntimeStatus("1.2.3", "memory", time.GetUtcNow(), () => null, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([]));
-        var keys = EncryptionKeyStore.In(_folder.FullName);
+        var keys = EncryptionKeyStore.FromDataDirectory(_folder.FullName);
         var api = new ControlApiDependencies(store, new WorkerStreamOpener(Sessions.OpenAsync, _ids), system, Authority, Sessions, Usages, () => Managers, time);
         builder.Services.AddControlApi(api, _ids, keys, new DataKeyCipher(new byte[32]), []).AddSingleton(new EventIntegrityVerifier(store, EventSealSigner.Open(keys)));
         var shown = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);
@@ -207,7 +207,7 @@ internal sealed class LinkRig : IAsyncDisposable
         });
 
         var callers = new RequestAuthenticator(_admin, app.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(Authority, store, time));
-        app.MapControlApi(callers.Of);
+        app.MapControlApi(callers.Authenticate);
         return app;
     }
 }

@@ -20,28 +20,28 @@ public sealed class LoginTests
     public async Task A_node_gets_the_login_of_a_registry_that_a_task_of_its_own_comes_from()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         rig.Logins[Host] = new RegistryLogin(Host, "ana", "secret");
         await RunAsync(rig, node.Id, $"{Host}/shop/web:1");
-        using var link = rig.LinkOf(node);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        using var link = rig.CreateClient(node);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        Assert.Equal("secret", (await link.LoginForAsync(node.Id, Host, Ct))?.Password);
+        Assert.Equal("secret", (await link.GetRegistryLoginAsync(node.Id, Host, Ct))?.Password);
     }
 
     [Fact]
     public async Task A_node_that_runs_nothing_from_a_registry_is_refused_its_login_and_put_on_record()
     {
         await using var rig = await LinkRig.StartAsync();
-        var (node, other) = (await rig.JoinedAsync("web"), await rig.JoinedAsync("other"));
+        var (node, other) = (await rig.JoinClusterAsync("web"), await rig.JoinClusterAsync("other"));
         rig.Logins[Host] = new RegistryLogin(Host, "ana", "secret");
         await RunAsync(rig, node.Id, "registry.test/shop/web:1");
         await RunAsync(rig, node.Id, $"{Host}/shop/web:1", TaskState.Complete);
         await RunAsync(rig, other.Id, $"{Host}/shop/web:1");
-        using var link = rig.LinkOf(node);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        using var link = rig.CreateClient(node);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => link.LoginForAsync(node.Id, Host, Ct));
+        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => link.GetRegistryLoginAsync(node.Id, Host, Ct));
 
         Assert.True(refused.IsRefused, refused.Message);
         Assert.Contains($"requested the login for {Host}", refused.Message, StringComparison.Ordinal);

@@ -22,7 +22,7 @@ public sealed class NodeCertificateTests
     public async Task Nobody_without_a_certificate_gets_assignments()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
 
         Assert.Contains("Connect with the certificate", (await rig.ShutOutAsync(node.Id, null)).Message, StringComparison.Ordinal);
     }
@@ -31,7 +31,7 @@ public sealed class NodeCertificateTests
     public async Task A_certificate_that_somebody_made_for_himself_is_refused()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var now = TimeProvider.System.GetUtcNow();
         using var made = new CertificateRequest($"CN={node.Id}", key, HashAlgorithmName.SHA256).CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
@@ -44,7 +44,7 @@ public sealed class NodeCertificateTests
     {
         await using var rig = await LinkRig.StartAsync();
         await using var other = await LinkRig.StartAsync();
-        var (node, stranger) = (await rig.JoinedAsync(), await other.JoinedAsync());
+        var (node, stranger) = (await rig.JoinClusterAsync(), await other.JoinClusterAsync());
 
         Assert.Contains("not issued by this cluster", (await rig.ShutOutAsync(node.Id, stranger.Certificate)).Message, StringComparison.Ordinal);
     }
@@ -53,7 +53,7 @@ public sealed class NodeCertificateTests
     public async Task The_servers_own_certificate_is_no_nodes()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         using var server = rig.Authority.IssueServer([$"{node.Id}"], [], TimeProvider.System.GetUtcNow());
 
         Assert.Contains("not issued by this cluster", (await rig.ShutOutAsync(node.Id, server)).Message, StringComparison.Ordinal);
@@ -63,7 +63,7 @@ public sealed class NodeCertificateTests
     public async Task A_certificate_of_the_node_for_another_key_is_refused()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var issued = LinkRig.WithKey(rig.Authority.IssueNode(new PublicKey(key), node.Id, ClusterSettings.DefaultNodeCertificateLife, TimeProvider.System.GetUtcNow()), key);
 
@@ -75,7 +75,7 @@ public sealed class NodeCertificateTests
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
 
         time.Advance(ClusterSettings.DefaultNodeCertificateLife + TimeSpan.FromMinutes(1));
 
@@ -86,9 +86,9 @@ public sealed class NodeCertificateTests
     public async Task A_node_that_was_removed_is_out_at_once()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
-        using var link = rig.LinkOf(node);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        var node = await rig.JoinClusterAsync();
+        using var link = rig.CreateClient(node);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
         await using var assignments = link.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         Assert.True(await assignments.MoveNextAsync());
 
@@ -102,7 +102,7 @@ public sealed class NodeCertificateTests
     public async Task A_node_that_asks_for_anothers_assignments_is_refused_and_put_on_record()
     {
         await using var rig = await LinkRig.StartAsync();
-        var (one, other) = (await rig.JoinedAsync("one"), await rig.JoinedAsync("other"));
+        var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
 
         await rig.ShutOutAsync(other.Id, one.Certificate);
 
@@ -115,7 +115,7 @@ public sealed class NodeCertificateTests
     public async Task A_node_gets_nothing_that_is_meant_for_another(string path)
     {
         await using var rig = await LinkRig.StartAsync();
-        var (one, other) = (await rig.JoinedAsync("one"), await rig.JoinedAsync("other"));
+        var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
 
         var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => path.StartsWith("streams", StringComparison.Ordinal)
             ? rig.Connect(one.Certificate).OpenAsync($"/v1/link/{other.Id}/{path}", Ct)
@@ -128,7 +128,7 @@ public sealed class NodeCertificateTests
     public async Task A_node_gets_the_secrets_of_its_own_tasks_and_is_refused_any_other()
     {
         await using var rig = await LinkRig.StartAsync();
-        var (one, other) = (await rig.JoinedAsync("one"), await rig.JoinedAsync("other"));
+        var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
         var samples = new SampleObjects();
         var service = samples.Service("web");
         await rig.Store.UpdateAsync(
@@ -141,13 +141,13 @@ public sealed class NodeCertificateTests
                 tx.Put(samples.Task(service, 2, other.Id, TaskState.Complete));
             },
             Ct);
-        using var link = rig.LinkOf(one);
-        using var another = rig.LinkOf(other);
-        await link.HelloAsync(JoinTests.Hello(one), Ct);
-        await another.HelloAsync(JoinTests.Hello(other), Ct);
+        using var link = rig.CreateClient(one);
+        using var another = rig.CreateClient(other);
+        await link.RegisterAsync(JoinTests.Hello(one), Ct);
+        await another.RegisterAsync(JoinTests.Hello(other), Ct);
 
-        Assert.Equal([7], (await link.SecretForAsync(one.Id, SecretKind.Secret, "key", 1, Ct))?.Bytes);
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => another.SecretForAsync(other.Id, SecretKind.Secret, "key", 1, Ct));
+        Assert.Equal([7], (await link.GetSecretAsync(one.Id, SecretKind.Secret, "key", 1, Ct))?.Bytes);
+        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => another.GetSecretAsync(other.Id, SecretKind.Secret, "key", 1, Ct));
 
         Assert.True(refused.IsRefused, refused.Message);
         await rig.WhenRecordedAsync("requested the secret key");
@@ -157,7 +157,7 @@ public sealed class NodeCertificateTests
     public async Task A_node_that_speaks_for_another_is_refused_and_put_on_record()
     {
         await using var rig = await LinkRig.StartAsync();
-        var (one, other) = (await rig.JoinedAsync("one"), await rig.JoinedAsync("other"));
+        var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
 
         var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
             rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/hello", JoinTests.Hello(other), null, Ct));
@@ -171,8 +171,8 @@ public sealed class NodeCertificateTests
     public async Task Of_a_report_only_the_tasks_of_other_nodes_are_ignored_and_put_on_record()
     {
         await using var rig = await LinkRig.StartAsync();
-        var (one, other) = (await rig.JoinedAsync("one"), await rig.JoinedAsync("other"));
-        var (ids, now) = (IdGenerator.Seeded(5), TimeProvider.System.GetUtcNow());
+        var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
+        var (ids, now) = (IdGenerator.CreateSeeded(5), TimeProvider.System.GetUtcNow());
 
         // A restored backup may be older than the placement of a task: it has no node yet, or has got another one since.
         var (own, unplaced, moved) = (Task(1, one.Id), Task(2, null), Task(3, other.Id));
@@ -185,7 +185,7 @@ public sealed class NodeCertificateTests
             Ct);
 
         var failed = new ObservedTaskStatus(TaskState.Failed, now);
-        var report = new TaskStatusReport(one.Id, 1, [.. new[] { moved.Id, unplaced.Id, ids.NextTask(), own.Id }.Select(id => new ReportedTaskStatus(id, failed))]);
+        var report = new TaskStatusReport(one.Id, 1, [.. new[] { moved.Id, unplaced.Id, ids.CreateTaskId(), own.Id }.Select(id => new ReportedTaskStatus(id, failed))]);
         await rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/reports", report, null, Ct);
 
         Assert.Equal(
@@ -194,7 +194,7 @@ public sealed class NodeCertificateTests
         await rig.WhenRecordedAsync("which does not run on it");
 
         ServiceTask Task(int slot, NodeId? node) => new(
-            ids.NextTask(), new ServiceId(default), "shop", "web", slot, 1, node, DesiredTaskState.Running, new ObservedTaskStatus(node is null ? TaskState.Pending : TaskState.Assigned, now), now);
+            ids.CreateTaskId(), new ServiceId(default), "shop", "web", slot, 1, node, DesiredTaskState.Running, new ObservedTaskStatus(node is null ? TaskState.Pending : TaskState.Assigned, now), now);
     }
 
     [Theory]
@@ -204,7 +204,7 @@ public sealed class NodeCertificateTests
     public async Task A_nodes_certificate_opens_nothing_of_the_control_API(string path)
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
 
         var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.Connect(node.Certificate).ListenAsync(path, Ct));
 
@@ -216,16 +216,16 @@ public sealed class NodeCertificateTests
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
-        var node = await rig.JoinedAsync("web", folder);
+        var node = await rig.JoinClusterAsync("web", folder);
 
         var path = $"/v1/link/{node.Id}/renew";
-        var renewed = await rig.Connect(node.Certificate).AskAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, path, new CertificateRenewalRequest(folder.SigningRequest()), Ct);
+        var renewed = await rig.Connect(node.Certificate).CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, path, new CertificateRenewalRequest(folder.CreateSigningRequest()), Ct);
         var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
-            rig.Connect(node.Certificate).AskAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, path, new CertificateRenewalRequest(rig.NewFolder().SigningRequest()), Ct));
+            rig.Connect(node.Certificate).CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, path, new CertificateRenewalRequest(rig.NewFolder().CreateSigningRequest()), Ct));
 
-        var next = folder.Keep(renewed);
+        var next = folder.Save(renewed);
         Assert.NotEqual(node.Certificate.SerialNumber, next.Certificate.SerialNumber);
-        await rig.LinkOf(next).HelloAsync(JoinTests.Hello(next), Ct);
+        await rig.CreateClient(next).RegisterAsync(JoinTests.Hello(next), Ct);
         Assert.Contains("different key", refused.Message, StringComparison.Ordinal);
     }
 
@@ -235,9 +235,9 @@ public sealed class NodeCertificateTests
     public async Task A_worker_of_another_version_is_told_what_to_install_and_its_node_says_so(int least, int most)
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.LinkOf(node).HelloAsync(JoinTests.Hello(node, least, most), Ct));
+        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node, least, most), Ct));
 
         Assert.Contains("Install the same version of Gantry on both machines", refused.Message, StringComparison.Ordinal);
         var known = Assert.Single(rig.Store.Current.Nodes);
@@ -250,9 +250,9 @@ public sealed class NodeCertificateTests
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
-        var (loud, quiet) = (await rig.JoinedAsync("loud"), await rig.JoinedAsync("quiet"));
-        using var link = rig.LinkOf(quiet);
-        await link.HelloAsync(JoinTests.Hello(quiet), Ct);
+        var (loud, quiet) = (await rig.JoinClusterAsync("loud"), await rig.JoinClusterAsync("quiet"));
+        using var link = rig.CreateClient(quiet);
+        await link.RegisterAsync(JoinTests.Hello(quiet), Ct);
         var connection = rig.Connect(loud.Certificate);
 
         var refused = await Assert.ThrowsAsync<WorkerConnectionException>(async () =>
@@ -262,7 +262,7 @@ public sealed class NodeCertificateTests
         });
 
         Assert.Contains("wait a second", refused.Message, StringComparison.Ordinal);
-        await link.HeartbeatAsync(quiet.Id, new Heartbeat(1, 1), Ct);
+        await link.SendHeartbeatAsync(quiet.Id, new Heartbeat(1, 1), Ct);
         await rig.WhenRecordedAsync("sent too many requests");
 
         time.Advance(TimeSpan.FromSeconds(1));
@@ -274,7 +274,7 @@ public sealed class NodeCertificateTests
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
-        var (one, other) = (await rig.JoinedAsync("one"), await rig.JoinedAsync("other"));
+        var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
         var connection = rig.Connect(one.Certificate);
         await Assert.ThrowsAsync<WorkerConnectionException>(async () =>
         {
@@ -296,10 +296,10 @@ public sealed class NodeCertificateTests
     public async Task A_report_that_would_move_a_task_backwards_is_not_taken_and_counted()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         var now = TimeProvider.System.GetUtcNow();
         var task = new ServiceTask(
-            IdGenerator.Seeded(5).NextTask(), new ServiceId(default), "shop", "web", 1, 1, node.Id, DesiredTaskState.Running, new ObservedTaskStatus(TaskState.Running, now), now);
+            IdGenerator.CreateSeeded(5).CreateTaskId(), new ServiceId(default), "shop", "web", 1, 1, node.Id, DesiredTaskState.Running, new ObservedTaskStatus(TaskState.Running, now), now);
         await rig.Store.UpdateAsync(tx => tx.Put(task), Ct);
 
         await rig.Connect(node.Certificate).PostAsync(

@@ -19,9 +19,9 @@ public sealed class RenewalTests
         await using var rig = await LinkRig.StartAsync(time);
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ChosenNodeCertificateLife = TimeSpan.FromHours(1) }), Ct);
         var folder = rig.NewFolder();
-        var node = await rig.JoinedAsync(folder: folder);
-        using var link = rig.LinkOf(node, folder);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        var node = await rig.JoinClusterAsync(folder: folder);
+        using var link = rig.CreateClient(node, folder);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
         using var renewal = new NodeCertificateRenewalLoop(link, time, NullLogger<NodeCertificateRenewalLoop>.Instance);
         var others = time.Waiting;
         await renewal.StartAsync(Ct);
@@ -32,7 +32,7 @@ public sealed class RenewalTests
         time.Advance(TimeSpan.FromMinutes(2));
         await WorkerNode.UntilAsync(() => link.Credentials.Certificate.SerialNumber != node.Certificate.SerialNumber);
 
-        await link.HeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+        await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
         Assert.Equal(1, rig.Asked.Count(path => path.EndsWith("/hello", StringComparison.Ordinal)));
         await renewal.StopAsync(Ct);
     }
@@ -42,9 +42,9 @@ public sealed class RenewalTests
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
-        var node = await rig.JoinedAsync(folder: folder);
-        using var link = rig.LinkOf(node, folder);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        var node = await rig.JoinClusterAsync(folder: folder);
+        using var link = rig.CreateClient(node, folder);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
         await using var assignments = link.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         Assert.True(await assignments.MoveNextAsync());
         var (manager, worker) = await OpenAsync("first");
@@ -52,7 +52,7 @@ public sealed class RenewalTests
         for (var renewed = 0; renewed < 60; renewed++)
         {
             await link.RenewAsync(Ct);
-            await link.HeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+            await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
         }
 
         await WorkerNode.UntilAsync(() => Connections(rig) < 45, () => $"{Connections(rig)} connections are open.");

@@ -15,7 +15,7 @@ public sealed class TemplatedSecretTests
     public async Task A_worker_of_an_earlier_release_does_not_get_a_template_that_it_would_copy()
     {
         await using var rig = await LinkRig.StartAsync();
-        var node = await rig.JoinedAsync();
+        var node = await rig.JoinClusterAsync();
         var samples = new SampleObjects();
         var service = samples.Service("web");
         await rig.Store.UpdateAsync(
@@ -27,10 +27,10 @@ public sealed class TemplatedSecretTests
                 tx.Put(samples.Task(service, 1, node.Id, TaskState.Assigned));
             },
             Ct);
-        using var link = rig.LinkOf(node);
-        await link.HelloAsync(JoinTests.Hello(node), Ct);
+        using var link = rig.CreateClient(node);
+        await link.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        Assert.Equal([7], (await link.SecretForAsync(node.Id, SecretKind.Config, "conf", 1, Ct))?.Bytes);
+        Assert.Equal([7], (await link.GetSecretAsync(node.Id, SecretKind.Config, "conf", 1, Ct))?.Bytes);
 
         using var earlier = rig.Connect(node.Certificate);
         var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => earlier.FindAsync<SecretValue>($"/v1/link/{node.Id}/secrets/Config/conf/1", Ct));

@@ -39,7 +39,7 @@ public sealed class WireFixtureTests
         var sent = typeof(ModelJsonContext).CustomAttributes.Where(a => a.AttributeType == typeof(JsonSerializableAttribute))
             .Select(a => a.ConstructorArguments[0].Value).OfType<Type>().Where(t => t.Namespace == typeof(ManagerToWorkerMessage).Namespace).Select(t => t.Name);
 
-        Assert.Equal(sent.Order(StringComparer.Ordinal), Messages(Newest).Select(m => TypeOf(m).Name).Distinct().Order(StringComparer.Ordinal));
+        Assert.Equal(sent.Order(StringComparer.Ordinal), Messages(Newest).Select(m => GetMessageType(m).Name).Distinct().Order(StringComparer.Ordinal));
     }
 
     [Theory]
@@ -60,7 +60,7 @@ public sealed class WireFixtureTests
         var text = new StringBuilder();
         foreach (var file in Messages(version))
         {
-            var type = JsonWithoutDefaults.Options.GetTypeInfo(TypeOf(file));
+            var type = JsonWithoutDefaults.Options.GetTypeInfo(GetMessageType(file));
             var message = JsonSerializer.Deserialize(await File.ReadAllBytesAsync(file, Ct), type);
             text.Append(Path.GetFileNameWithoutExtension(file)).Append(' ').Append(JsonSerializer.Serialize(message, type)).Append('\n');
         }
@@ -87,7 +87,7 @@ public sealed class WireFixtureTests
     private static IEnumerable<string> Messages(string version) => Directory.EnumerateFiles(Fixture(version), "*.json").Order(StringComparer.Ordinal);
 
     /// <summary>A file is called like its type, and where there are several of one like what it is about besides.</summary>
-    private static Type TypeOf(string file) =>
+    private static Type GetMessageType(string file) =>
         typeof(ManagerToWorkerMessage).Assembly.GetType($"{typeof(ManagerToWorkerMessage).Namespace}.{Path.GetFileName(file).Split('.')[0]}", throwOnError: true)!;
 
     private static string Fixture(string version, [CallerFilePath] string here = "") =>

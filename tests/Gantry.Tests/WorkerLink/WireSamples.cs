@@ -18,14 +18,14 @@ internal static class WireSamples
 
     public static IEnumerable<(string Name, object Message, Action<JsonObject> Future)> All()
     {
-        var ids = IdGenerator.Seeded(11);
-        var (node, task, service) = (ids.NextNode(), ids.NextTask(), ids.NextService());
+        var ids = IdGenerator.CreateSeeded(11);
+        var (node, task, service) = (ids.CreateNodeId(), ids.CreateTaskId(), ids.CreateServiceId());
         var facts = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 4, 8L << 30, 100L << 30)
         {
             EngineLabels = new Dictionary<string, string> { ["disk"] = "ssd" },
             Kernel = "6.1.0-18-amd64",
             Addresses = ["192.0.2.1"],
-            GenericResources = GenericResourceDictionary.Of([("SSD", 2)]),
+            GenericResources = GenericResourceDictionary.Create([("SSD", 2)]),
             Gpus = 1,
         };
 
@@ -38,15 +38,15 @@ internal static class WireSamples
         yield return ("VolumeOperationResult", new VolumeOperationResult("the disk is full") { Node = "n1" }, Nothing);
         yield return ("ImageTransferRequest", new ImageTransferRequest("shop/web:1") { IsOnlyIfLocal = true, Failed = [node] }, Nothing);
         yield return ("JoinResponse", new JoinResponse(node, "n1", "c1", "PEM", "PEM PEM", ["https://192.0.2.1:4000"]) { IssuedAt = Time }, Nothing);
-        yield return ("JoinRequest", new JoinRequest(ids.NextJoinToken(), "secret", NodeRole.Worker, "PEM", "n1", "192.0.2.1"), m => m["role"] = "witness");
+        yield return ("JoinRequest", new JoinRequest(ids.CreateJoinTokenId(), "secret", NodeRole.Worker, "PEM", "n1", "192.0.2.1"), m => m["role"] = "witness");
         yield return ("WorkerHelloResponse", new WorkerHelloResponse(1, "c1", "n1", 3) { HeartbeatEvery = TimeSpan.FromSeconds(1), Managers = ["https://192.0.2.1:4000"], Authorities = "PEM" }, Nothing);
         yield return ("NodeReport", Report(node, task, facts), m => m["facts"]!["mood"] = "good");
         yield return ("CertificateRenewalRequest", new CertificateRenewalRequest("PEM"), Nothing);
         yield return ("ResolvedImage", new ResolvedImage("sha256:aa", "it is slow"), Nothing);
         yield return ("SecretValue", new SecretValue([1, 2]), Nothing);
-        yield return ("TaskStatusReport", Status(node, task, ids.NextTask()), AddStates);
+        yield return ("TaskStatusReport", Status(node, task, ids.CreateTaskId()), AddStates);
         yield return ("WorkerHello", new WorkerHello(node, "n1", "192.0.2.1", 1, 2, facts) { ForeignRanges = ["172.17.0.0/16"] }, Nothing);
-        yield return ("WorkerMessage.Assignments", new ManagerToWorkerMessage(Assigned(task, ids.NextTask(), service)), AddWishes);
+        yield return ("WorkerMessage.Assignments", new ManagerToWorkerMessage(CreateAssignments(task, ids.CreateTaskId(), service)), AddWishes);
         yield return ("WorkerMessage.Stream", new ManagerToWorkerMessage(Stream: Asked(task)), m => m["stream"]!["kind"] = "telepathy");
     }
 
@@ -109,7 +109,7 @@ internal static class WireSamples
         RemovedVolumes = ["shop_old"],
     };
 
-    private static Assignments Assigned(TaskId first, TaskId second, ServiceId service)
+    private static Assignments CreateAssignments(TaskId first, TaskId second, ServiceId service)
     {
         var container = new ContainerSpec("busybox:1.36")
         {
@@ -145,11 +145,11 @@ internal static class WireSamples
             Volumes = [new VolumeSpec("shop_data")],
             VolumesToRemove = ["shop_old"],
             ImagesToKeep = ["busybox:1.36"],
-            Ingress = Routed(),
+            Ingress = CreateIngressConfig(),
         };
     }
 
-    private static IngressConfig Routed() =>
+    private static IngressConfig CreateIngressConfig() =>
         new([new IngressBackendService("shop", "web", [new IngressRoute(80) { Hosts = ["shop.test"], Paths = ["/api"] }], ["10.128.0.2"])]);
 
     private static WorkerStreamRequest Asked(TaskId task) => new("s1", WorkerStreamType.Logs, task)

@@ -14,10 +14,10 @@ internal static class CaCommands
 
     private static Command CreateInspect(SharedArguments parts) =>
         new Command("inspect", "Show the CA and, during a rotation, the nodes that still use the old CA").With(parts.Common.Output, parts.Common.Format)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var form = session.DocumentForm();
-                var ca = await session.Api.GetAsync(ApiPathBuilder.Of("ca"), ApiJsonContext.Default.CaItem, ct);
+                var form = session.GetDocumentFormat();
+                var ca = await session.Api.GetAsync(ApiPathBuilder.Build("ca"), ApiJsonContext.Default.CaItem, ct);
                 session.PrintDocument(form, ca, ca.Fingerprint, static () => ApiJsonContext.Default.CaItem, c => Print(session, c));
                 return ExitCode.Ok;
             });
@@ -28,16 +28,16 @@ internal static class CaCommands
         var timeout = new TimeoutOption("The rotation", minutes: 5);
         return new Command("rotate", "Replace the CA with a new one, and wait until all nodes use it. If a rotation is already in progress, only wait until it is finished. Containers keep running")
             .With(finish, timeout.Option, parts.Common.Detach, parts.Common.DryRun)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var limit = timeout.Of(session);
+                var limit = timeout.GetTimeout(session);
                 var request = new CaRotateRequest(session.Get(finish));
                 var ca = await session.Api.CallAsync(
-                    ApiRequest.Post(session.ChangePath("ca", "rotate"), request, ApiJsonContext.Default.CaRotateRequest), ApiJsonContext.Default.CaItem, ct);
+                    ApiRequest.Post(session.BuildChangePath("ca", "rotate"), request, ApiJsonContext.Default.CaRotateRequest), ApiJsonContext.Default.CaItem, ct);
                 if (session.IsDryRun)
-                    session.Printer.Line(request.Finish ? $"Would finish the CA rotation without {Names(ca)}." : $"Would rotate CA {ca.Fingerprint}; nodes to update: {Names(ca)}.");
+                    session.Printer.WriteLine(request.Finish ? $"Would finish the CA rotation without {FormatPendingNodes(ca)}." : $"Would rotate CA {ca.Fingerprint}; nodes to update: {FormatPendingNodes(ca)}.");
                 else if (session.Get(session.Common.Detach))
-                    session.Printer.Line("CA rotation started. Check its progress with 'gantry ca inspect', or wait for it with 'gantry ca rotate'.");
+                    session.Printer.WriteLine("CA rotation started. Check its progress with 'gantry ca inspect', or wait for it with 'gantry ca rotate'.");
                 else
                     return await WaitAsync(session, ca, limit, ct);
                 return ExitCode.Ok;
@@ -52,45 +52,45 @@ internal static class CaCommands
         try
         {
             var ca = await follower.RunAsync(both.Token);
-            session.Printer.Line($"CA rotated: {ca.Fingerprint}");
+            session.Printer.WriteLine($"CA rotated: {ca.Fingerprint}");
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            session.Printer.Note("The CA rotation continues in the background. Wait for it with: gantry ca rotate");
+            session.Printer.WriteNote("The CA rotation continues in the background. Wait for it with: gantry ca rotate");
             return ExitCode.Interrupted;
         }
         catch (OperationCanceledException)
         {
             throw new CliException(
                 ExitCode.TimedOut,
-                $"Timed out after {AgeFormatter.Short(limit ?? TimeSpan.Zero)}: some nodes still use the old CA. The rotation continues in the background.",
+                $"Timed out after {AgeFormatter.FormatShort(limit ?? TimeSpan.Zero)}: some nodes still use the old CA. The rotation continues in the background.",
                 "To keep waiting, run gantry ca rotate. To finish without these nodes, run gantry ca rotate --finish.")
             {
-                Details = [.. follower.Missing.Select(n => $"{n.Name}: {Word(n)}")],
+                Details = [.. follower.Missing.Select(n => $"{n.Name}: {FormatState(n)}")],
             };
         }
     }
 
     private static void Print(CommandContext session, CaItem ca)
     {
-        session.Printer.Line($"ca {ca.Fingerprint}");
-        session.Printer.Line(string.Create(CultureInfo.InvariantCulture, $"valid until {ca.ValidUntil.UtcDateTime:u}"));
+        session.Printer.WriteLine($"ca {ca.Fingerprint}");
+        session.Printer.WriteLine(string.Create(CultureInfo.InvariantCulture, $"valid until {ca.ValidUntil.UtcDateTime:u}"));
         if (ca.Rotation is not { } rotation)
             return;
-        session.Printer.Line($"replaces {rotation.Before}, started by {rotation.Actor} {AgeFormatter.Ago(session.Time.GetUtcNow(), rotation.BeganAt)}");
-        session.Printer.Line(CaRotationMonitor.Words(rotation));
+        session.Printer.WriteLine($"replaces {rotation.Before}, started by {rotation.Actor} {AgeFormatter.FormatAgo(session.Time.GetUtcNow(), rotation.BeganAt)}");
+        session.Printer.WriteLine(CaRotationMonitor.FormatProgress(rotation));
         if (rotation.Missing.Count == 0)
             return;
-        session.Printer.Line();
+        session.Printer.WriteLine();
         var table = new TextTable(["NOT UPDATED", "STATE"]);
         foreach (var node in rotation.Missing)
-            table.Add([node.Name, Word(node)]);
-        foreach (var line in table.Lines())
-            session.Printer.Line(line);
+            table.Add([node.Name, FormatState(node)]);
+        foreach (var line in table.FormatLines())
+            session.Printer.WriteLine(line);
     }
 
-    private static string Word(CaRotationPendingNode node) => node.State.ToString().ToLowerInvariant();
+    private static string FormatState(CaRotationPendingNode node) => node.State.ToString().ToLowerInvariant();
 
-    private static string Names(CaItem ca) => ca.Rotation?.Missing is { Count: > 0 } missing ? string.Join(", ", missing.Select(n => n.Name)) : "no node";
+    private static string FormatPendingNodes(CaItem ca) => ca.Rotation?.Missing is { Count: > 0 } missing ? string.Join(", ", missing.Select(n => n.Name)) : "no node";
 }

@@ -16,10 +16,10 @@ internal static class ClusterCommands
 
     private static Command CreateInspect(SharedArguments parts) =>
         new Command("inspect", "Show the cluster settings and the usage of the address pool").With(parts.Common.Output, parts.Common.Format)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var form = session.DocumentForm();
-                var cluster = await session.Api.GetAsync(ApiPathBuilder.Of("cluster"), ApiJsonContext.Default.ClusterItem, ct);
+                var form = session.GetDocumentFormat();
+                var cluster = await session.Api.GetAsync(ApiPathBuilder.Build("cluster"), ApiJsonContext.Default.ClusterItem, ct);
                 session.PrintDocument(form, cluster, cluster.Id, static () => ApiJsonContext.Default.ClusterItem, c => Print(session.Printer, c));
                 return ExitCode.Ok;
             });
@@ -37,10 +37,10 @@ internal static class ClusterCommands
             Description = "IPv4 address pool for container networks. Each node gets a /18 subnet from it. Existing networks keep their subnets",
             HelpName = "CIDR",
         };
-        var heartbeat = Time("--heartbeat", "Interval between worker heartbeats, 100ms to 1m (default 1s)");
-        var suspectAfter = Time("--suspect-after", "Stop sending new traffic to a node after this time without a heartbeat; at least two heartbeat intervals (default 3s)");
-        var downAfter = Time("--down-after", "Replace the tasks of a node after this time without a heartbeat (default 8s)");
-        var restartGrace = Time("--restart-grace", "Time for nodes to reconnect after a manager restart before their tasks are replaced (default 15s)");
+        var heartbeat = CreateDurationOption("--heartbeat", "Interval between worker heartbeats, 100ms to 1m (default 1s)");
+        var suspectAfter = CreateDurationOption("--suspect-after", "Stop sending new traffic to a node after this time without a heartbeat; at least two heartbeat intervals (default 3s)");
+        var downAfter = CreateDurationOption("--down-after", "Replace the tasks of a node after this time without a heartbeat (default 8s)");
+        var restartGrace = CreateDurationOption("--restart-grace", "Time for nodes to reconnect after a manager restart before their tasks are replaced (default 15s)");
         var rebalance = new Option<string?>("--rebalance")
         {
             Description = "When to move running tasks to less busy nodes. manual (default): only with 'gantry rebalance'; auto: also automatically, a few at a time, while the cluster is stable",
@@ -53,7 +53,7 @@ internal static class ClusterCommands
             HelpName = "HOW",
             CompletionSources = { "wireguard", "off" },
         };
-        var life = Time("--node-certificate-life", "Validity of new node certificates, 1h to 825d (default 90d). They are renewed after two thirds of this time");
+        var life = CreateDurationOption("--node-certificate-life", "Validity of new node certificates, 1h to 825d (default 90d). They are renewed after two thirds of this time");
         var imageRate = new Option<int?>("--image-rate")
         {
             Description = "Limit the bandwidth of all image transfers between nodes together, in Mbit/s (default 0: no limit). Also applies to transfers in progress",
@@ -65,77 +65,77 @@ internal static class ClusterCommands
         };
         return new Command("update", "Update cluster settings. Running tasks are not moved, except with --rebalance auto")
             .With(strategy, addressPool, heartbeat, suspectAfter, downAfter, restartGrace, rebalance, mesh, life, imageRate, nonRoot, parts.Common.DryRun)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
                 var request = new ClusterUpdateRequest(
-                    StrategyOf(session.Get(strategy)),
+                    ParseStrategy(session.Get(strategy)),
                     session.Get(addressPool),
-                    SpanOf(session, heartbeat),
-                    SpanOf(session, suspectAfter),
-                    SpanOf(session, downAfter),
-                    SpanOf(session, restartGrace),
-                    RebalanceOf(session.Get(rebalance)),
-                    SpanOf(session, life),
-                    MeshOf(session.Get(mesh)),
+                    GetDuration(session, heartbeat),
+                    GetDuration(session, suspectAfter),
+                    GetDuration(session, downAfter),
+                    GetDuration(session, restartGrace),
+                    ParseRebalanceMode(session.Get(rebalance)),
+                    GetDuration(session, life),
+                    ParseMeshMode(session.Get(mesh)),
                     session.Get(imageRate),
                     session.Get(nonRoot));
                 if (request == new ClusterUpdateRequest())
-                    throw CliException.Usage("No changes given.", "Run gantry cluster update --help to see the options.");
+                    throw CliException.CreateUsageError("No changes given.", "Run gantry cluster update --help to see the options.");
                 Print(session.Printer, await session.Api.CallAsync(
-                    ApiRequest.Post(session.ChangePath("cluster", "update"), request, ApiJsonContext.Default.ClusterUpdateRequest), ApiJsonContext.Default.ClusterItem, ct));
+                    ApiRequest.Post(session.BuildChangePath("cluster", "update"), request, ApiJsonContext.Default.ClusterUpdateRequest), ApiJsonContext.Default.ClusterItem, ct));
                 return ExitCode.Ok;
             });
     }
 
-    private static SchedulingStrategy? StrategyOf(string? text)
+    private static SchedulingStrategy? ParseStrategy(string? text)
     {
         if (text is null)
             return null;
         return SchedulingStrategyNames.All.TryGetValue(text, out var strategy)
             ? strategy
-            : throw CliException.Usage($"--strategy {text}: must be spread, binpack, roundrobin or epvm.");
+            : throw CliException.CreateUsageError($"--strategy {text}: must be spread, binpack, roundrobin or epvm.");
     }
 
-    private static Option<string?> Time(string name, string description) => new(name) { Description = description, HelpName = "DURATION" };
+    private static Option<string?> CreateDurationOption(string name, string description) => new(name) { Description = description, HelpName = "DURATION" };
 
-    private static TimeSpan? SpanOf(CommandContext session, Option<string?> option) =>
+    private static TimeSpan? GetDuration(CommandContext session, Option<string?> option) =>
         session.Get(option) is { } text ? TimeOptionParser.Parse(option.Name, text) : null;
 
-    private static RebalanceMode? RebalanceOf(string? text) => text switch
+    private static RebalanceMode? ParseRebalanceMode(string? text) => text switch
     {
         null => null,
         "manual" => RebalanceMode.Manual,
         "auto" => RebalanceMode.Auto,
-        _ => throw CliException.Usage($"--rebalance {text}: must be manual or auto."),
+        _ => throw CliException.CreateUsageError($"--rebalance {text}: must be manual or auto."),
     };
 
-    private static NodeTrafficEncryptionMode? MeshOf(string? text) => text switch
+    private static NodeTrafficEncryptionMode? ParseMeshMode(string? text) => text switch
     {
         null => null,
         "wireguard" => NodeTrafficEncryptionMode.WireGuard,
         "off" => NodeTrafficEncryptionMode.Off,
-        _ => throw CliException.Usage($"--mesh {text}: must be wireguard or off."),
+        _ => throw CliException.CreateUsageError($"--mesh {text}: must be wireguard or off."),
     };
 
     private static void Print(Printer printer, ClusterItem cluster)
     {
-        printer.Line($"cluster {cluster.Id}");
-        printer.Line($"strategy {cluster.Strategy.ToString().ToLowerInvariant()}");
-        printer.Line($"address pool {cluster.AddressPool}, room for {cluster.MostNodes} nodes");
-        printer.Line($"nodes: {cluster.Liveness}");
-        printer.Line($"rebalance {cluster.Rebalance.ToString().ToLowerInvariant()}");
-        printer.Line($"mesh {cluster.Mesh.ToString().ToLowerInvariant()}");
+        printer.WriteLine($"cluster {cluster.Id}");
+        printer.WriteLine($"strategy {cluster.Strategy.ToString().ToLowerInvariant()}");
+        printer.WriteLine($"address pool {cluster.AddressPool}, room for {cluster.MostNodes} nodes");
+        printer.WriteLine($"nodes: {cluster.Liveness}");
+        printer.WriteLine($"rebalance {cluster.Rebalance.ToString().ToLowerInvariant()}");
+        printer.WriteLine($"mesh {cluster.Mesh.ToString().ToLowerInvariant()}");
         if (cluster.NodeCertificateLife > TimeSpan.Zero)
-            printer.Line(string.Create(CultureInfo.InvariantCulture, $"node certificates valid for {cluster.NodeCertificateLife.TotalDays:0.##} days"));
+            printer.WriteLine(string.Create(CultureInfo.InvariantCulture, $"node certificates valid for {cluster.NodeCertificateLife.TotalDays:0.##} days"));
         if (cluster.ImageRateMbits > 0)
-            printer.Line($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
+            printer.WriteLine($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
         if (cluster.RunAsNonRoot)
-            printer.Line("run as non-root required");
-        printer.Line();
+            printer.WriteLine("run as non-root required");
+        printer.WriteLine();
         var table = new TextTable(["NODE", "RANGE", "NETWORKS", "MOST", "BLOCKED"]);
         foreach (var node in cluster.Nodes)
             table.Add([node.Node, node.Range ?? "none left", $"{node.Used}", $"{node.Total}", $"{node.Blocked}"]);
-        foreach (var line in table.Lines())
-            printer.Line(line);
+        foreach (var line in table.FormatLines())
+            printer.WriteLine(line);
     }
 }

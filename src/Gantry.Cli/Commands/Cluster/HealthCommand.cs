@@ -13,32 +13,32 @@ internal static class HealthCommand
     public static Command Create(SharedArguments parts) =>
         new Command("health", "Check the health of the server: exits with 0 if it is healthy, otherwise with 1")
             .With(parts.Common.Silent, parts.Common.Output, parts.Common.Format)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                session.RefuseSilentOutput(session.Common.Output);
-                session.RefuseSilentOutput(session.Common.Format);
-                var form = session.DocumentForm();
+                session.RejectQuietWithOutput(session.Common.Output);
+                session.RejectQuietWithOutput(session.Common.Format);
+                var form = session.GetDocumentFormat();
                 var report = await FetchAsync(session, ct);
                 if (!session.Get(session.Common.Silent))
                 {
-                    session.PrintDocument(form, report, report.Source, static () => CliJsonContext.Default.ServerHealthReport, r => session.Printer.Line(TextOf(r)));
+                    session.PrintDocument(form, report, report.Source, static () => CliJsonContext.Default.ServerHealthReport, r => session.Printer.WriteLine(FormatReport(r)));
                     if (form is OutputFormat.Table && report.Fix is { } fix)
-                        session.Printer.Hint(fix);
+                        session.Printer.WriteHint(fix);
                 }
 
                 return report.IsHealthy ? ExitCode.Ok : ExitCode.Error;
             });
 
-    private static string TextOf(ServerHealthReport report) =>
-        report.IsHealthy ? $"healthy: {report.Source}" : $"unhealthy: {TerminalTextSanitizer.Of(report.Problem ?? "")}";
+    private static string FormatReport(ServerHealthReport report) =>
+        report.IsHealthy ? $"healthy: {report.Source}" : $"unhealthy: {TerminalTextSanitizer.Sanitize(report.Problem ?? "")}";
 
     private static async Task<ServerHealthReport> FetchAsync(CommandContext session, CancellationToken ct)
     {
         var source = session.Target.ToString();
         try
         {
-            var system = await TimeoutRunner.WithinAsync(
-                Patience, session.Time, token => session.Api.GetAsync(ApiPathBuilder.Of("system"), ApiJsonContext.Default.ServerStatus, token), ct);
+            var system = await TimeoutRunner.RunAsync(
+                Patience, session.Time, token => session.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token), ct);
             var problems = system.Checks.Where(c => c.Problem is not null).Select(c => $"{c.Name}: {c.Problem}").ToList();
             return new ServerHealthReport(problems.Count == 0, source, problems.Count == 0 ? null : string.Join(" ", problems), problems.Count == 0 ? null : "Run gantry doctor for details and fixes.");
         }

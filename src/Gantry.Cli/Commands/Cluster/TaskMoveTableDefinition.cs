@@ -14,7 +14,7 @@ internal static class TaskMoveTableDefinition
             new("TASK", (move, _) => move.Task),
             new("FROM", (move, _) => move.From),
             new("TO", (move, _) => move.To),
-            new("WHY", (move, cell) => cell.Cut(move.Why, 80)),
+            new("WHY", (move, cell) => cell.Truncate(move.Why, 80)),
         ],
         new Dictionary<string, FilterKeyDefinition<RebalanceMove>>
         {

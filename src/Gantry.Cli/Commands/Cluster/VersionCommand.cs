@@ -17,9 +17,9 @@ internal static class VersionCommand
         var clientOnly = new Option<bool>("--client") { Description = "Only show the client version" };
         return new Command("version", "Show the client and server versions")
             .With(clientOnly, parts.Common.Output, parts.Common.Format)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var form = session.DocumentForm();
+                var form = session.GetDocumentFormat();
                 var report = session.Get(clientOnly)
                     ? new VersionReport(ProductVersion.Text, null, null, null, null)
                     : await FetchAsync(session, ct);
@@ -34,9 +34,9 @@ internal static class VersionCommand
         try
         {
             address = session.Target.ToString();
-            var answer = await TimeoutRunner.WithinAsync(Patience, session.Time, token => session.Api.GetBytesAsync(ApiPathBuilder.Of("system"), token), ct);
-            return Text(answer.Span, "version"u8) is { } version
-                ? new VersionReport(ProductVersion.Text, version, Text(answer.Span, "engineVersion"u8), address, null)
+            var answer = await TimeoutRunner.RunAsync(Patience, session.Time, token => session.Api.GetBytesAsync(ApiPathBuilder.Build("system"), token), ct);
+            return ReadJsonString(answer.Span, "version"u8) is { } version
+                ? new VersionReport(ProductVersion.Text, version, ReadJsonString(answer.Span, "engineVersion"u8), address, null)
                 : new VersionReport(ProductVersion.Text, null, null, address, NoServer);
         }
         catch (CliException e)
@@ -55,7 +55,7 @@ internal static class VersionCommand
     }
 
     // Only two fields are needed; initializing JSON for the whole response would take longer than the call itself.
-    private static string? Text(ReadOnlySpan<byte> answer, ReadOnlySpan<byte> member)
+    private static string? ReadJsonString(ReadOnlySpan<byte> answer, ReadOnlySpan<byte> member)
     {
         var reader = new Utf8JsonReader(answer);
         while (reader.Read())
@@ -69,10 +69,10 @@ internal static class VersionCommand
 
     private static void Print(Printer printer, VersionReport report)
     {
-        printer.Line($"gantry {report.Client}");
+        printer.WriteLine($"gantry {report.Client}");
         if (report.Server is not null)
-            printer.Line($"server {report.Server} at {report.Address}, engine {report.Engine}");
+            printer.WriteLine($"server {report.Server} at {report.Address}, engine {report.Engine}");
         else if (report.Problem is not null)
-            printer.Line($"server: {TerminalTextSanitizer.Of(report.Problem)}");
+            printer.WriteLine($"server: {TerminalTextSanitizer.Sanitize(report.Problem)}");
     }
 }

@@ -18,28 +18,28 @@ internal static class CliContextCommands
 
     private static Command CreateLs(SharedArguments parts)
     {
-        return SharedArguments.List("List contexts; * marks the current one").Shows(parts, canTruncate: false).Does(parts, (session, _) =>
+        return SharedArguments.CreateListCommand("List contexts; * marks the current one").WithListOptions(parts, canTruncate: false).WithAction(parts, (session, _) =>
         {
-            var contexts = FileOf(session).Load();
+            var contexts = GetContextFile(session).Load();
             var items = contexts.Contexts.Select(c => new CliContextItem(
                 c.Name, c.Name == contexts.Current, c.Addresses, c.Token is not null, c.CertificateAuthority is not null));
-            session.View(CliContextTableDefinition.Create()).Print(new ListResponse<CliContextItem>([.. items], ""));
+            session.CreateListPrinter(CliContextTableDefinition.Create()).Print(new ListResponse<CliContextItem>([.. items], ""));
             return Task.FromResult(ExitCode.Ok);
         });
     }
 
     private static Command CreateUse(SharedArguments parts)
     {
-        var name = parts.Context();
-        return new Command("use", "Set the current context").With(name).Does(parts, (session, _) =>
+        var name = parts.CreateContextArgument();
+        return new Command("use", "Set the current context").With(name).WithAction(parts, (session, _) =>
         {
-            var file = FileOf(session);
+            var file = GetContextFile(session);
             var contexts = file.Load();
             var wanted = session.Get(name);
             if (contexts.Find(wanted) is null)
-                throw Missing(wanted);
+                throw CreateNotFoundError(wanted);
             file.Save(contexts with { Current = wanted });
-            session.Printer.Line($"Switched to context {wanted}.");
+            session.Printer.WriteLine($"Switched to context {wanted}.");
             return Task.FromResult(ExitCode.Ok);
         });
     }
@@ -55,8 +55,8 @@ internal static class CliContextCommands
     private static Command CreateUpdate(SharedArguments parts) => CreateSaveCommand(
         parts,
         new Command("update", "Change the addresses, token or CA of a context. What you leave out is kept"),
-        parts.Context(),
-        (contexts, name) => contexts.Find(name) ?? throw Missing(name));
+        parts.CreateContextArgument(),
+        (contexts, name) => contexts.Find(name) ?? throw CreateNotFoundError(name));
 
     /// <param name="getBase">Returns the context to which the options are applied.</param>
     private static Command CreateSaveCommand(SharedArguments parts, Command command, Argument<string> name, Func<CliContextFileContent, string, CliContextFileEntry> getBase)
@@ -70,17 +70,17 @@ internal static class CliContextCommands
         var authority = new Option<string?>("--ca") { Description = "File with the cluster's CA certificate (PEM)", HelpName = "FILE" };
         var use = new Option<bool>("--use") { Description = "Also make this the current context" };
         return command.With(name, addresses, tokenFile, authority, use)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var file = FileOf(session);
+                var file = GetContextFile(session);
                 var before = getBase(file.Load(), session.Get(name));
-                List<string> all = [.. session.All(addresses)];
+                List<string> all = [.. session.GetAll(addresses)];
                 if (session.Get(session.Common.Host) is { } host)
                     all.Insert(0, host);
                 if (all.Count == 0)
                     all.AddRange(before.Addresses);
                 if (all.Count == 0)
-                    throw CliException.Usage("No address given.", "Use --address unix:///PATH or --address https://HOST.");
+                    throw CliException.CreateUsageError("No address given.", "Use --address unix:///PATH or --address https://HOST.");
                 var context = new CliContextFileEntry(
                     session.Get(name),
                     [.. all.Select(a => ApiAddress.Parse(a).ToString()!)],
@@ -88,37 +88,37 @@ internal static class CliContextCommands
                     await ReadAsync(session, session.Get(authority), ct) ?? before.CertificateAuthority);
                 var contexts = file.Load().With(context);
                 file.Save(session.Get(use) || contexts.Contexts.Count == 1 ? contexts with { Current = context.Name } : contexts);
-                session.Printer.Line($"Context {context.Name} saved in {file.Path}.");
+                session.Printer.WriteLine($"Context {context.Name} saved in {file.Path}.");
                 return ExitCode.Ok;
             });
     }
 
     private static Command CreateRm(SharedArguments parts)
     {
-        var names = SharedArguments.Several(parts.Context());
+        var names = SharedArguments.ToVariadic(parts.CreateContextArgument());
         var command = new Command("rm", "Remove one or more contexts").With(names);
         command.Aliases.Add("remove");
-        return command.Does(parts, (session, _) =>
+        return command.WithAction(parts, (session, _) =>
         {
-            var file = FileOf(session);
+            var file = GetContextFile(session);
             var contexts = file.Load();
             foreach (var wanted in session.Get(names))
             {
                 if (contexts.Find(wanted) is null)
-                    throw Missing(wanted);
+                    throw CreateNotFoundError(wanted);
                 contexts = contexts.Without(wanted);
             }
 
             file.Save(contexts);
             foreach (var removed in session.Get(names))
-                session.Printer.Line(removed);
+                session.Printer.WriteLine(removed);
             return Task.FromResult(ExitCode.Ok);
         });
     }
 
-    private static CliContextFile FileOf(CommandContext session) => CliContextFile.Of(session.Environment.Variable);
+    private static CliContextFile GetContextFile(CommandContext session) => CliContextFile.FromEnvironment(session.Environment.Variable);
 
-    private static CliException Missing(string name) =>
+    private static CliException CreateNotFoundError(string name) =>
         new(ExitCode.NotFound, $"Context '{name}' not found.", "List contexts with: gantry context ls");
 
     private static async Task<string?> ReadAsync(CommandContext session, string? path, CancellationToken ct)

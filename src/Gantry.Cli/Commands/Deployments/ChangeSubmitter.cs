@@ -18,7 +18,7 @@ internal sealed class ChangeSubmitter(CommandContext session)
         CheckOptions();
         if (!session.IsDryRun)
             return await FollowAsync(await SendAsync(call(null), ct), isDeploy: false, ct);
-        StackChangePlanFormatter.PrintAs(session, await session.Api.CallAsync(call(ApiPathBuilder.Flag(true)), ApiJsonContext.Default.StackChangeResponse, ct));
+        StackChangePlanFormatter.PrintAs(session, await session.Api.CallAsync(call(ApiPathBuilder.FormatFlag(true)), ApiJsonContext.Default.StackChangeResponse, ct));
         return ExitCode.Ok;
     }
 
@@ -28,9 +28,9 @@ internal sealed class ChangeSubmitter(CommandContext session)
     /// <exception cref="CliException">An option that is otherwise used only after the change is invalid.</exception>
     public void CheckOptions()
     {
-        _ = session.Common.Timeout.Of(session);
-        _ = session.Form();
-        _ = ProgressViewFactory.Of(session);
+        _ = session.Common.Timeout.GetTimeout(session);
+        _ = session.GetOutputFormat();
+        _ = ProgressViewFactory.Create(session);
     }
 
     // The response's plan is only printed with -o. Without, the server need not simulate the change once more.
@@ -44,21 +44,21 @@ internal sealed class ChangeSubmitter(CommandContext session)
         if (session.IsGiven(session.Common.Output))
             StackChangePlanFormatter.PrintAs(session, answer);
         foreach (var warning in answer.Warnings)
-            session.Printer.Warning(warning);
+            session.Printer.WriteWarning(warning);
         if (answer.DeploymentId is not { } id)
         {
             // For other changes a warning describes the existing state, for example that the stack is stopped.
             if (!isSilent && isDeploy)
-                session.Printer.Line($"{answer.Plan.Stack} is already up to date.");
+                session.Printer.WriteLine($"{answer.Plan.Stack} is already up to date.");
             return ExitCode.Ok;
         }
 
         if (session.IsQuiet)
-            session.Printer.Line(id.ToString());
+            session.Printer.WriteLine(id.ToString());
         if (session.Get(session.Common.Detach))
         {
             if (!isSilent)
-                session.Printer.Line($"Deployment {id.Value.Shown} of {answer.Plan.Stack} started. Follow it with: gantry deployment watch {id.Value.Shown}");
+                session.Printer.WriteLine($"Deployment {id.Value.Shown} of {answer.Plan.Stack} started. Follow it with: gantry deployment watch {id.Value.Shown}");
             return ExitCode.Ok;
         }
 
@@ -67,10 +67,10 @@ internal sealed class ChangeSubmitter(CommandContext session)
 
     public async Task<int> FollowAsync(DeploymentId id, string stack, CancellationToken ct)
     {
-        var timeout = session.Common.Timeout.Of(session);
+        var timeout = session.Common.Timeout.GetTimeout(session);
         using var deadline = timeout is { } limit ? new CancellationTokenSource(limit, session.Time) : new CancellationTokenSource();
         using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, deadline.Token);
-        var view = ProgressViewFactory.Of(session);
+        var view = ProgressViewFactory.Create(session);
         Deployment? last = null;
         try
         {
@@ -78,22 +78,22 @@ internal sealed class ChangeSubmitter(CommandContext session)
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            view.Leave();
-            session.Printer.Note($"The {NounOf(last)} continues. Follow it with: gantry deployment watch {id.Value.Shown}");
+            view.Finish();
+            session.Printer.WriteNote($"The {GetNoun(last)} continues. Follow it with: gantry deployment watch {id.Value.Shown}");
             return ExitCode.Interrupted;
         }
         catch (OperationCanceledException)
         {
-            view.Leave();
+            view.Finish();
             PrintWarnings(last);
-            throw await TimedOutAsync(id, stack, last, timeout ?? TimeSpan.Zero, ct);
+            throw await CreateTimeoutErrorAsync(id, stack, last, timeout ?? TimeSpan.Zero, ct);
         }
 
         PrintWarnings(last);
         if (!last.NeedsUser)
-            return Outcome(last);
+            return ToExitCode(last);
         foreach (var service in last.Services.Where(s => s.NeedsUser))
-            session.Printer.Note($"{stack}_{service.Service}: {service.Blocked}");
+            session.Printer.WriteNote($"{stack}_{service.Service}: {service.Blocked}");
         return ExitCode.Ok;
     }
 
@@ -101,19 +101,19 @@ internal sealed class ChangeSubmitter(CommandContext session)
     private void PrintWarnings(Deployment? last)
     {
         foreach (var warning in last?.EngineWarnings ?? [])
-            session.Printer.Warning(warning);
+            session.Printer.WriteWarning(warning);
         foreach (var service in last?.Services.Where(s => s is { State: DeploymentState.Succeeded, Blocked: not null }) ?? [])
-            session.Printer.Warning($"{last!.Stack}_{service.Service}: {service.Blocked}");
+            session.Printer.WriteWarning($"{last!.Stack}_{service.Service}: {service.Blocked}");
     }
 
-    private int Outcome(Deployment deployment) => deployment.State switch
+    private int ToExitCode(Deployment deployment) => deployment.State switch
     {
         DeploymentState.Succeeded => ExitCode.Ok,
         DeploymentState.Superseded => throw new CliException(
             ExitCode.Conflict,
             deployment.Reason ?? $"Superseded by a later deployment of {deployment.Stack}.",
             $"List the deployments of the stack with: gantry deployment ls --filter stack={deployment.Stack}"),
-        DeploymentState.Failed => throw Failed(deployment),
+        DeploymentState.Failed => throw CreateFailureError(deployment),
         DeploymentState.Running or DeploymentState.Unrecognized => throw new CliException(
             ExitCode.Error,
             $"The server closed the event stream of deployment {deployment.Id.Value.Shown} before the deployment finished.",
@@ -122,27 +122,27 @@ internal sealed class ChangeSubmitter(CommandContext session)
     };
 
     // The reason is the last line: that is what the end of a pipeline's log shows.
-    private CliException Failed(Deployment deployment)
+    private CliException CreateFailureError(Deployment deployment)
     {
         var services = deployment.Services.Where(s => s.State == DeploymentState.Failed).ToList();
         foreach (var service in services.Where(s => s.Blocked is not null && !IsCause(deployment, s)))
-            session.Printer.Note($"{deployment.Stack}_{service.Service}: {service.Blocked}");
+            session.Printer.WriteNote($"{deployment.Stack}_{service.Service}: {service.Blocked}");
 
         // The output is often more useful than the exit code, and the container may be gone when the user checks.
         if (deployment.Failures.FirstOrDefault(f => f.Output is not null) is { Output: { } output } failure)
         {
-            session.Printer.Note($"Last output of {failure.Task}{(failure.Node is { } node ? $" on node {node}" : "")}:");
+            session.Printer.WriteNote($"Last output of {failure.Task}{(failure.Node is { } node ? $" on node {node}" : "")}:");
             foreach (var line in output.Split('\n'))
-                session.Printer.Note($"  {line}");
+                session.Printer.WriteNote($"  {line}");
         }
 
         PrintKeptChanges(deployment);
         if ((services.Find(s => IsCause(deployment, s)) ?? services.FirstOrDefault()) is { } cause)
-            session.Printer.Hint($"Run gantry explain {deployment.Stack}_{cause.Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task.");
-        var noun = DeploymentStateFormatter.NounOf(deployment.Kind);
+            session.Printer.WriteHint($"Run gantry explain {deployment.Stack}_{cause.Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task.");
+        var noun = DeploymentStateFormatter.GetNoun(deployment.Kind);
         return new CliException(
             ExitCode.DeploymentFailed,
-            $"{char.ToUpperInvariant(noun[0])}{noun[1..]} of {DeploymentStateFormatter.SubjectOf(deployment)} failed: {deployment.Reason ?? $"see 'gantry deployment inspect {deployment.Id.Value.Shown}'."}");
+            $"{char.ToUpperInvariant(noun[0])}{noun[1..]} of {DeploymentStateFormatter.FormatSubject(deployment)} failed: {deployment.Reason ?? $"see 'gantry deployment inspect {deployment.Id.Value.Shown}'."}");
     }
 
     private static bool IsCause(Deployment deployment, ServiceDeploymentProgress service) =>
@@ -151,21 +151,21 @@ internal sealed class ChangeSubmitter(CommandContext session)
     private void PrintKeptChanges(Deployment deployment)
     {
         foreach (var kept in deployment.KeptChanges.Where(k => k.Reason is not null))
-            session.Printer.Note($"{deployment.Stack}_{kept.Service} {kept.Describe()}");
+            session.Printer.WriteNote($"{deployment.Stack}_{kept.Service} {kept.Describe()}");
         if (deployment.KeptChanges.Count > 0)
-            session.Printer.Hint($"To roll back every service: gantry stack rollback {deployment.Stack}");
+            session.Printer.WriteHint($"To roll back every service: gantry stack rollback {deployment.Stack}");
     }
 
-    private async Task<CliException> TimedOutAsync(
+    private async Task<CliException> CreateTimeoutErrorAsync(
         DeploymentId id, string stack, Deployment? last, TimeSpan limit, CancellationToken ct)
     {
-        var unplaced = await UnplacedAsync(stack, ct);
+        var unplaced = await FetchUnplacedTasksAsync(stack, ct);
         var waiting = unplaced.Count > 0
             ? unplaced.Select(t => $"{t.Name}: {t.Observed.Message}")
             : last?.Services.Where(s => s.Blocked is not null).Select(s => $"{stack}_{s.Service}: {s.Blocked}") ?? [];
         return new CliException(
             unplaced.Count > 0 ? ExitCode.PlacementBlocked : ExitCode.TimedOut,
-            $"Timed out after {AgeFormatter.Short(limit)}: the {NounOf(last)} of {(last is null ? stack : DeploymentStateFormatter.SubjectOf(last))} has not finished yet. It continues in the background.",
+            $"Timed out after {AgeFormatter.FormatShort(limit)}: the {GetNoun(last)} of {(last is null ? stack : DeploymentStateFormatter.FormatSubject(last))} has not finished yet. It continues in the background.",
             $"Follow it with: gantry deployment watch {id.Value.Shown}")
         {
             Details = [.. waiting],
@@ -173,14 +173,14 @@ internal sealed class ChangeSubmitter(CommandContext session)
     }
 
     // Null until the first event has arrived.
-    private static string NounOf(Deployment? deployment) => DeploymentStateFormatter.NounOf(deployment?.Kind ?? DeploymentTrigger.Deploy);
+    private static string GetNoun(Deployment? deployment) => DeploymentStateFormatter.GetNoun(deployment?.Kind ?? DeploymentTrigger.Deploy);
 
-    private async Task<IReadOnlyList<TaskItem>> UnplacedAsync(string stack, CancellationToken ct)
+    private async Task<IReadOnlyList<TaskItem>> FetchUnplacedTasksAsync(string stack, CancellationToken ct)
     {
         try
         {
             var tasks = await session.Api.GetAsync(
-                ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("stack", stack)), ApiJsonContext.Default.ListResponseTaskItem, ct);
+                ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("stack", stack)), ApiJsonContext.Default.ListResponseTaskItem, ct);
             return [.. tasks.Items.Where(t => t.Observed.State == TaskState.Pending && t.Node is null && t.RestartsAt is null && t.Observed.Message is { Length: > 0 } and not TaskStatusMessages.NoNodeYet)];
         }
         catch (CliException)

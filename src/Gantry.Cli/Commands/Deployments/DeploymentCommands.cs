@@ -17,49 +17,49 @@ internal static class DeploymentCommands
 
     private static Command CreateLs(SharedArguments parts)
     {
-        var stack = SharedArguments.Optional(parts.Stack(), "Only show deployments of this stack");
-        return SharedArguments.List("List deployments").With(stack).Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Of("deployments"), ("stack", session.Get(stack))),
-            Listing,
+        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Only show deployments of this stack");
+        return SharedArguments.CreateListCommand("List deployments").With(stack).WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("deployments"), ("stack", session.Get(stack))),
+            DefineList,
             ct));
     }
 
-    private static ListCommandDefinition<Model.Deployments.Deployment> Listing() =>
+    private static ListCommandDefinition<Model.Deployments.Deployment> DefineList() =>
         new(DeploymentTableDefinition.Create(), ApiJsonContext.Default.ListResponseDeployment, ApiJsonContext.Default.WatchEventDeployment);
 
     private static Command CreateInspect(SharedArguments parts)
     {
-        var deployments = SharedArguments.Several(parts.Deployment());
-        return new Command("inspect", "Show details of one or more deployments").With(deployments).Inspects(parts)
-            .Does(parts, (session, ct) => session.InspectAsync(
+        var deployments = SharedArguments.ToVariadic(parts.CreateDeploymentArgument());
+        return new Command("inspect", "Show details of one or more deployments").With(deployments).WithInspectOptions(parts)
+            .WithAction(parts, (session, ct) => session.InspectAsync(
                 "deployments",
                 session.Get(deployments),
-                Listing,
+                DefineList,
                 ApiJsonContext.Default.Deployment,
                 ct));
     }
 
     private static Command CreateAction(SharedArguments parts, string verb, string description, Func<string, string> done)
     {
-        var deployment = parts.Deployment();
+        var deployment = parts.CreateDeploymentArgument();
         return new Command(verb, description).With(deployment, parts.Common.DryRun)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var path = ApiPathBuilder.With(ApiPathBuilder.Of("deployments", session.Get(deployment), verb), ("dryRun", ApiPathBuilder.Flag(session.IsDryRun)));
+                var path = ApiPathBuilder.With(ApiPathBuilder.Build("deployments", session.Get(deployment), verb), ("dryRun", ApiPathBuilder.FormatFlag(session.IsDryRun)));
                 var changed = await session.Api.CallAsync(ApiRequest.Post(path), ApiJsonContext.Default.Deployment, ct);
-                session.Printer.Line(session.IsDryRun ? $"Would {verb} deployment {changed.Id.Value.Shown} of {changed.Stack}." : $"{changed.Stack}: {done(changed.Id.Value.Shown)}");
+                session.Printer.WriteLine(session.IsDryRun ? $"Would {verb} deployment {changed.Id.Value.Shown} of {changed.Stack}." : $"{changed.Stack}: {done(changed.Id.Value.Shown)}");
                 return ExitCode.Ok;
             });
     }
 
     private static Command CreateWatch(SharedArguments parts)
     {
-        var deployment = parts.Deployment();
+        var deployment = parts.CreateDeploymentArgument();
         return new Command("watch", "Follow a deployment until it finishes, and exit with the same code as 'gantry deploy'")
             .With(deployment, parts.Common.Timeout.Option, parts.Common.Progress, parts.Common.Quiet)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var path = ApiPathBuilder.Of("deployments", session.Get(deployment));
+                var path = ApiPathBuilder.Build("deployments", session.Get(deployment));
                 var found = await session.Api.GetAsync(path, ApiJsonContext.Default.Deployment, ct);
                 return await new ChangeSubmitter(session).FollowAsync(found.Id, found.Stack, ct);
             });

@@ -18,13 +18,13 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
     public async Task<Deployment> RunAsync(DeploymentId id, IProgressView view, Action<Deployment> onSeen, CancellationToken ct)
     {
         Deployment? last = null;
-        var path = ApiPathBuilder.Of("deployments", id.ToString());
+        var path = ApiPathBuilder.Build("deployments", id.ToString());
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var events = new ServerSentEventReader(api, time).ReadAsync(path, reading.Token).GetAsyncEnumerator(reading.Token);
         var step = events.MoveNextAsync().AsTask();
         try
         {
-            while (await NextAsync(step, view, ct))
+            while (await WaitForNextEventAsync(step, view, ct))
             {
                 var item = events.Current;
                 step = events.MoveNextAsync().AsTask();
@@ -39,7 +39,7 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
         }
         finally
         {
-            view.Leave();
+            view.Finish();
             await reading.CancelAsync();
 
             // The iterator cannot be disposed while it is still reading.
@@ -58,12 +58,12 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
         }
         catch (JsonException e)
         {
-            throw CliException.OfStranger($"Cannot read an event from the server: {e.Message}", e);
+            throw CliException.CreateIncompatibleServerError($"Cannot read an event from the server: {e.Message}", e);
         }
     }
 
     // Between events only the elapsed time changes.
-    private async Task<bool> NextAsync(Task<bool> step, IProgressView view, CancellationToken ct)
+    private async Task<bool> WaitForNextEventAsync(Task<bool> step, IProgressView view, CancellationToken ct)
     {
         while (view.ShowsElapsed && !step.IsCompleted)
         {

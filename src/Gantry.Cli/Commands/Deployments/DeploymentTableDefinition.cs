@@ -12,7 +12,7 @@ internal static class DeploymentTableDefinition
         deployment => deployment.Id.ToString(),
         deployment => deployment.Id.ToString(),
         [
-            new("ID", (deployment, cell) => cell.Id(deployment.Id.ToString())),
+            new("ID", (deployment, cell) => cell.FormatId(deployment.Id.ToString())),
             new("STACK", (deployment, _) => deployment.Stack),
             new("SERVICE", (deployment, _) => deployment.Service ?? ""),
             new("KIND", (deployment, _) => $"{deployment.Kind}".ToLowerInvariant()),
@@ -20,10 +20,10 @@ internal static class DeploymentTableDefinition
             new("TASKS", (deployment, _) => $"{deployment.Services.Sum(s => s.Done)}/{deployment.Services.Sum(s => s.Wanted)}"),
             new("STATE", (deployment, _) => $"{deployment.State}".ToLowerInvariant()),
             new("BY", (deployment, _) => deployment.CreatedBy),
-            new("CREATED", (deployment, cell) => AgeFormatter.Ago(cell.Now, deployment.CreatedAt)),
-            new("REASON", (deployment, cell) => cell.Cut(ReasonOf(deployment), 60)),
-            new("MESSAGE", (deployment, cell) => cell.Cut(deployment.Message ?? "", 40)),
-            new("TOOK", (deployment, _) => deployment.FinishedAt is { } end ? AgeFormatter.Short(end - deployment.CreatedAt) : "", IsWide: true),
+            new("CREATED", (deployment, cell) => AgeFormatter.FormatAgo(cell.Now, deployment.CreatedAt)),
+            new("REASON", (deployment, cell) => cell.Truncate(GetReason(deployment), 60)),
+            new("MESSAGE", (deployment, cell) => cell.Truncate(deployment.Message ?? "", 40)),
+            new("TOOK", (deployment, _) => deployment.FinishedAt is { } end ? AgeFormatter.FormatShort(end - deployment.CreatedAt) : "", IsWide: true),
         ],
         new Dictionary<string, FilterKeyDefinition<Deployment>>
         {
@@ -34,6 +34,6 @@ internal static class DeploymentTableDefinition
             ["state"] = new(deployment => [$"{deployment.State}"]),
         });
 
-    private static string ReasonOf(Deployment deployment) =>
+    private static string GetReason(Deployment deployment) =>
         deployment.Reason ?? deployment.Services.Select(s => s.Blocked).FirstOrDefault(b => b is not null) ?? "";
 }

@@ -6,10 +6,10 @@ namespace Gantry.Cli.Commands.Deployments;
 /// <summary>Chooses the format in which a command shows progress.</summary>
 internal static class ProgressViewFactory
 {
-    public static IProgressView Of(CommandContext session)
+    public static IProgressView Create(CommandContext session)
     {
         var form = session.Get(session.Common.Progress) ?? "auto";
-        if (form == "auto" && session.Form() is not OutputFormat.Table)
+        if (form == "auto" && session.GetOutputFormat() is not OutputFormat.Table)
             form = "none";
         return form switch
         {
@@ -17,7 +17,7 @@ internal static class ProgressViewFactory
             "auto" or "plain" => new LineProgress(session.Printer),
             "json" => new JsonProgress(session.Printer),
             "none" or "quiet" => new SilentProgress(),
-            _ => throw CliException.Usage($"--progress {form}: must be auto, plain, json or none."),
+            _ => throw CliException.CreateUsageError($"--progress {form}: must be auto, plain, json or none."),
         };
     }
 }

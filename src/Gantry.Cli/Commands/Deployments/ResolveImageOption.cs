@@ -17,11 +17,11 @@ internal static class ResolveImageOption
     };
 
     /// <exception cref="CliException">Unknown value.</exception>
-    public static ImageTagResolutionMode Of(string? when) => when switch
+    public static ImageTagResolutionMode Parse(string? when) => when switch
     {
         null or "changed" => ImageTagResolutionMode.Changed,
         "always" => ImageTagResolutionMode.Always,
         "never" => ImageTagResolutionMode.Never,
-        _ => throw CliException.Usage($"--resolve-image {when}: must be changed, always or never."),
+        _ => throw CliException.CreateUsageError($"--resolve-image {when}: must be changed, always or never."),
     };
 }

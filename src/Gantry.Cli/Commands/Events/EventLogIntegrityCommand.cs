@@ -11,10 +11,10 @@ internal static class EventLogIntegrityCommand
     public static Command Create(SharedArguments parts) =>
         new Command("verify", "Check that nobody has tampered with the events in the server's database. Exits with 1 if somebody has")
             .With(parts.Common.Output, parts.Common.Format)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var form = session.DocumentForm();
-                var found = await session.Api.GetAsync(ApiPathBuilder.Of("events", "verification"), ApiJsonContext.Default.EventIntegrityReport, ct);
+                var form = session.GetDocumentFormat();
+                var found = await session.Api.GetAsync(ApiPathBuilder.Build("events", "verification"), ApiJsonContext.Default.EventIntegrityReport, ct);
                 session.PrintDocument(form, found, "events", static () => ApiJsonContext.Default.EventIntegrityReport, f => Print(session, f));
                 return found.Problems.Count == 0 ? ExitCode.Ok : ExitCode.Error;
             });
@@ -25,35 +25,35 @@ internal static class EventLogIntegrityCommand
         {
             throw new CliException(ExitCode.Error, "Some events in the database were changed, removed or added.", "Check the logs of the server machine to find out who had access to the data directory.")
             {
-                Details = [.. found.Problems.Select(TextOf)],
+                Details = [.. found.Problems.Select(Describe)],
             };
         }
 
-        session.Printer.Line(found switch
+        session.Printer.WriteLine(found switch
         {
-            { Events: 1, From: { } only } => $"The only event ({EventTableDefinition.TimeOf(only)}) is unchanged.",
-            { From: { } from, Until: { } until } => $"All {found.Events} events from {EventTableDefinition.TimeOf(from)} to {EventTableDefinition.TimeOf(until)} are unchanged.",
+            { Events: 1, From: { } only } => $"The only event ({EventTableDefinition.FormatTime(only)}) is unchanged.",
+            { From: { } from, Until: { } until } => $"All {found.Events} events from {EventTableDefinition.FormatTime(from)} to {EventTableDefinition.FormatTime(until)} are unchanged.",
             _ => "There are no events to verify yet. New events can be verified after a few seconds.",
         });
     }
 
-    private static string TextOf(EventLogTampering problem) => problem.Kind switch
+    private static string Describe(EventLogTampering problem) => problem.Kind switch
     {
-        EventLogTamperingKind.Missing => $"missing: one or more events{PlaceOf(problem)}",
-        EventLogTamperingKind.Changed => $"changed: {TextOf(problem.Stored)}{PlaceOf(problem)}",
-        EventLogTamperingKind.Added => $"added: {TextOf(problem.Stored)}{PlaceOf(problem)}",
-        EventLogTamperingKind.Unproven => $"unverified: events{PlaceOf(problem)}; their signature was changed, or created with another key",
-        EventLogTamperingKind.Unrecognized or _ => $"wrong: events{PlaceOf(problem)}",
+        EventLogTamperingKind.Missing => $"missing: one or more events{DescribeLocation(problem)}",
+        EventLogTamperingKind.Changed => $"changed: {Describe(problem.Stored)}{DescribeLocation(problem)}",
+        EventLogTamperingKind.Added => $"added: {Describe(problem.Stored)}{DescribeLocation(problem)}",
+        EventLogTamperingKind.Unproven => $"unverified: events{DescribeLocation(problem)}; their signature was changed, or created with another key",
+        EventLogTamperingKind.Unrecognized or _ => $"wrong: events{DescribeLocation(problem)}",
     };
 
-    private static string PlaceOf(EventLogTampering problem) => problem switch
+    private static string DescribeLocation(EventLogTampering problem) => problem switch
     {
-        { After: { } after, Before: { } before } => $" between {TextOf(after)} and {TextOf(before)}",
-        { After: { } after } => $" after {TextOf(after)}",
-        { Before: { } before } => $" before {TextOf(before)}",
+        { After: { } after, Before: { } before } => $" between {Describe(after)} and {Describe(before)}",
+        { After: { } after } => $" after {Describe(after)}",
+        { Before: { } before } => $" before {Describe(before)}",
         _ => "",
     };
 
-    private static string TextOf(EventItem? item) =>
-        item is null ? "an event" : TerminalTextSanitizer.Of($"{EventTableDefinition.TimeOf(item.Event.At)} {item.Event.Type} ({item.Event.Message.TrimEnd('.')})");
+    private static string Describe(EventItem? item) =>
+        item is null ? "an event" : TerminalTextSanitizer.Sanitize($"{EventTableDefinition.FormatTime(item.Event.At)} {item.Event.Type} ({item.Event.Message.TrimEnd('.')})");
 }

@@ -13,9 +13,9 @@ internal static class EventTableDefinition
         item => item.Revision,
         item => item.Event.Type,
         [
-            new("TIME", (item, _) => TimeOf(item.Event.At)),
+            new("TIME", (item, _) => FormatTime(item.Event.At)),
             new("TYPE", (item, _) => item.Event.Type),
-            new("SUBJECT", (item, cell) => SubjectOf(item, cell)),
+            new("SUBJECT", (item, cell) => FormatSubject(item, cell)),
             new("MESSAGE", (item, _) => item.Event.Message),
             new("BY", (item, _) => item.Event.Actor ?? "", IsWide: true),
             new("FROM", (item, _) => item.Event.Address ?? "", IsWide: true),
@@ -26,17 +26,17 @@ internal static class EventTableDefinition
             ["type"] = new(item => [item.Event.Type], FilterMatchMode.Beginning),
             ["stack"] = new(item => [item.Event.Stack ?? ""]),
             ["service"] = new(item => [item.Event.Service ?? "", $"{item.Event.Stack}_{item.Event.Service}"]),
-            ["task"] = new(item => names?.OfTask(item.Event) ?? []) { Id = item => item.Event.TaskId?.ToString() },
-            ["node"] = new(item => names?.OfNode(item.Event) ?? []) { Id = item => item.Event.NodeId?.ToString() },
+            ["task"] = new(item => names?.GetTaskNames(item.Event) ?? []) { Id = item => item.Event.TaskId?.ToString() },
+            ["node"] = new(item => names?.GetNodeNames(item.Event) ?? []) { Id = item => item.Event.NodeId?.ToString() },
             ["actor"] = new(item => [item.Event.Actor ?? ""]),
         });
 
-    public static string TimeOf(DateTimeOffset at) => $"{at.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}";
+    public static string FormatTime(DateTimeOffset at) => $"{at.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}";
 
-    private static string SubjectOf(EventItem item, TableCellContext<EventItem> cell)
+    private static string FormatSubject(EventItem item, TableCellContext<EventItem> cell)
     {
         var service = item.Event is { Stack: { } stack, Service: { } name } ? $"{stack}_{name}" : item.Event.Stack ?? item.Event.Service;
         var id = item.Event.TaskId?.ToString() ?? item.Event.NodeId?.ToString();
-        return string.Join(' ', new[] { service, id is null ? null : cell.Id(id) }.Where(part => part is not null));
+        return string.Join(' ', new[] { service, id is null ? null : cell.FormatId(id) }.Where(part => part is not null));
     }
 }

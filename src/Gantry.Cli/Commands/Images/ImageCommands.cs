@@ -10,7 +10,7 @@ internal static class ImageCommands
 {
     public static Command Create(SharedArguments parts) => new Command("image", "Manage images").With(CreateLs(parts), CreatePush(parts), ImagePruneCommand.Create(parts));
 
-    private static ListCommandDefinition<ImageItem> Listing() => new(
+    private static ListCommandDefinition<ImageItem> DefineList() => new(
         new TableDefinition<ImageItem>(
             ApiJsonContext.Default.ImageItem,
             image => image.Identity ?? image.Reference,
@@ -18,7 +18,7 @@ internal static class ImageCommands
             [
                 new("IMAGE", (image, _) => image.Reference),
                 new("DIGEST", (image, _) => image.Identity ?? ""),
-                new("SIZE", (image, _) => image.Bytes == 0 ? "-" : ByteSizeFormatter.Text(image.Bytes)),
+                new("SIZE", (image, _) => image.Bytes == 0 ? "-" : ByteSizeFormatter.Format(image.Bytes)),
                 new("NODES", (image, _) => string.Join(", ", image.Nodes)),
                 new("USED BY", (image, _) => string.Join(", ", image.UsedBy)),
             ],
@@ -32,22 +32,22 @@ internal static class ImageCommands
 
     private static Command CreateLs(SharedArguments parts)
     {
-        return SharedArguments.List("List the images on the nodes").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("images"), Listing, ct));
+        return SharedArguments.CreateListCommand("List the images on the nodes").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("images"), DefineList, ct));
     }
 
     private static Command CreatePush(SharedArguments parts)
     {
         var images = new Argument<string[]>("IMAGE") { Description = "Name or ID of an image in Docker on this machine", Arity = ArgumentArity.OneOrMore };
-        var node = parts.OfNode("Node that receives the images (default: the one with the most free disk space)");
+        var node = parts.CreateNodeFilter("Node that receives the images (default: the one with the most free disk space)");
         return new Command("push", "Send images from this machine to a node, without a registry. Other nodes copy them from that node when they need them").With(images, node, parts.Common.Quiet)
-            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(images), async name =>
+            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(images), async name =>
             {
                 if (await LocalImageUploader.FindAsync([name], ct) is not [var image, ..])
                     throw new CliException(ExitCode.NotFound, $"Image '{name}' not found in Docker on this machine.", "List the local images with 'docker image ls'.");
                 var receipt = await new LocalImageUploader(session.Api).PushAsync(image, Model.Services.ImageReferenceParser.IsId(name) ? null : name, session.Get(node), ct);
                 if (receipt.Warning is { } warning)
-                    session.Printer.Warning(warning);
-                session.Printer.Line(session.IsQuiet ? receipt.Id : $"{(receipt.Warning is null ? name : receipt.Id)} is now on node {receipt.Node}.");
+                    session.Printer.WriteWarning(warning);
+                session.Printer.WriteLine(session.IsQuiet ? receipt.Id : $"{(receipt.Warning is null ? name : receipt.Id)} is now on node {receipt.Node}.");
                 return ExitCode.Ok;
             }, ct));
     }

@@ -11,7 +11,7 @@ internal static class ImagePruneCommand
     public static Command Create(SharedArguments parts) =>
         new Command("prune", "Remove the images that Gantry put on the nodes and that no container or rollback needs")
             .With(parts.Common.Yes, parts.Common.DryRun)
-            .Does(parts, RunAsync);
+            .WithAction(parts, RunAsync);
 
     private static async Task<int> RunAsync(CommandContext session, CancellationToken ct)
     {
@@ -20,7 +20,7 @@ internal static class ImagePruneCommand
             return Print(session, preview, "Would remove");
 
         var question = $"Remove {string.Join("; ", preview.Items.Select(Format))}?";
-        if (!session.Get(session.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, question, ct))
+        if (!session.Get(session.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(session, preview: null, question, ct))
             return ExitCode.Error;
         return Print(session, await PruneAsync(session, isDryRun: false, ct), "Removed");
     }
@@ -28,19 +28,19 @@ internal static class ImagePruneCommand
     private static int Print(CommandContext session, ImagePruneResponse response, string verb)
     {
         foreach (var image in response.Items)
-            session.Printer.Line($"{verb} {Format(image)}.");
+            session.Printer.WriteLine($"{verb} {Format(image)}.");
         if (response.Items.Count == 0)
-            session.Printer.Note("Nothing to remove: every image is in use, kept for a rollback, or was not put there by Gantry.");
+            session.Printer.WriteNote("Nothing to remove: every image is in use, kept for a rollback, or was not put there by Gantry.");
         if (response.Missing.Count > 0)
-            session.Printer.Warning($"No response from {string.Join(", ", response.Missing)}: images on these nodes are not included.");
+            session.Printer.WriteWarning($"No response from {string.Join(", ", response.Missing)}: images on these nodes are not included.");
         return ExitCode.Ok;
     }
 
-    private static string Format(PrunedImage image) => $"{image.Name} ({ByteSizeFormatter.Text(image.Bytes)}) from {image.Node}";
+    private static string Format(PrunedImage image) => $"{image.Name} ({ByteSizeFormatter.Format(image.Bytes)}) from {image.Node}";
 
     private static Task<ImagePruneResponse> PruneAsync(CommandContext session, bool isDryRun, CancellationToken ct) =>
         session.Api.CallAsync(
-            new ApiRequest("POST", ApiPathBuilder.With(ApiPathBuilder.Of("images", "prune"), ("dryRun", ApiPathBuilder.Flag(isDryRun)))),
+            new ApiRequest("POST", ApiPathBuilder.With(ApiPathBuilder.Build("images", "prune"), ("dryRun", ApiPathBuilder.FormatFlag(isDryRun)))),
             ApiJsonContext.Default.ImagePruneResponse,
             ct);
 }

@@ -15,24 +15,24 @@ internal static class CertificateCommands
     public static Command CreateLs(SharedArguments parts, string name)
     {
         const string Description = "List certificates with their expiry dates and problems";
-        return (name == "ls" ? SharedArguments.List(Description) : new Command(name, Description)).Shows(parts, canWatch: true)
-            .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("certificates"), Listing, ct));
+        return (name == "ls" ? SharedArguments.CreateListCommand(Description) : new Command(name, Description)).WithListOptions(parts, canWatch: true)
+            .WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("certificates"), DefineList, ct));
     }
 
     private static Command CreateStore(SharedArguments parts, bool isNew)
     {
-        var name = parts.Certificate();
+        var name = parts.CreateCertificateArgument();
         var chain = new Option<string>("--cert") { Description = "PEM file with the certificate, followed by its intermediate certificates", HelpName = "FILE", Required = true };
         var key = new Option<string>("--key") { Description = "PEM file with the private key", HelpName = "FILE", Required = true };
         var command = isNew
             ? new Command("create", "Store a TLS certificate for the ingress. Compose files refer to it with 'tls: NAME'")
             : new Command("update", "Replace a stored TLS certificate, for example after its renewal");
-        return command.With(name, chain, key, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        return command.With(name, chain, key, parts.Common.DryRun).WithAction(parts, async (session, ct) =>
         {
             var request = new PutCertificateRequest(await ReadAsync("certificate", chain), await ReadAsync("key", key));
             var item = await session.Api.CallAsync(
-                ApiRequest.Put(session.ChangePath("certificates", session.Get(name)), request, ApiJsonContext.Default.PutCertificateRequest).Expect(isNew), ApiJsonContext.Default.IngressCertificateItem, ct);
-            session.Printer.Line($"{item.Name} {(session.IsDryRun ? "would be" : "is")} stored for {(item.Hosts.Count == 0 ? "no host name" : string.Join(", ", (IEnumerable<string?>)item.Hosts))}, valid until {item.ValidUntil:yyyy-MM-dd}.");
+                ApiRequest.Put(session.BuildChangePath("certificates", session.Get(name)), request, ApiJsonContext.Default.PutCertificateRequest).Expect(isNew), ApiJsonContext.Default.IngressCertificateItem, ct);
+            session.Printer.WriteLine($"{item.Name} {(session.IsDryRun ? "would be" : "is")} stored for {(item.Hosts.Count == 0 ? "no host name" : string.Join(", ", (IEnumerable<string?>)item.Hosts))}, valid until {item.ValidUntil:yyyy-MM-dd}.");
             return ExitCode.Ok;
 
             async Task<string> ReadAsync(string what, Option<string> file) => System.Text.Encoding.UTF8.GetString(
@@ -42,26 +42,26 @@ internal static class CertificateCommands
 
     private static Command CreateInspect(SharedArguments parts)
     {
-        var names = SharedArguments.Several(parts.Certificate());
+        var names = SharedArguments.ToVariadic(parts.CreateCertificateArgument());
         var pem = new Option<bool>("--pem") { Description = "Only print the certificate and its intermediate certificates, in PEM format" };
-        return new Command("inspect", "Show details of one or more certificates, without their private keys").With(names, pem).Inspects(parts)
-            .Does(parts, (session, ct) => session.Get(pem)
-                ? PerObjectCommandRunner.DoAsync(session, session.Get(names), async name =>
+        return new Command("inspect", "Show details of one or more certificates, without their private keys").With(names, pem).WithInspectOptions(parts)
+            .WithAction(parts, (session, ct) => session.Get(pem)
+                ? PerObjectCommandRunner.RunAsync(session, session.Get(names), async name =>
                 {
-                    session.Printer.Line((await session.Api.GetAsync(ApiPathBuilder.Of("certificates", name), ApiJsonContext.Default.IngressCertificateItem, ct)).Chain.TrimEnd());
+                    session.Printer.WriteLine((await session.Api.GetAsync(ApiPathBuilder.Build("certificates", name), ApiJsonContext.Default.IngressCertificateItem, ct)).Chain.TrimEnd());
                     return ExitCode.Ok;
                 }, ct)
-                : session.InspectAsync("certificates", session.Get(names), Listing, ApiJsonContext.Default.IngressCertificateItem, ct));
+                : session.InspectAsync("certificates", session.Get(names), DefineList, ApiJsonContext.Default.IngressCertificateItem, ct));
     }
 
     private static Command CreateRm(SharedArguments parts)
     {
-        var names = SharedArguments.Several(parts.Certificate());
+        var names = SharedArguments.ToVariadic(parts.CreateCertificateArgument());
         return new Command("rm", "Remove one or more certificates. They must not be used by any route").With(names, parts.Common.DryRun)
-            .Does(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "certificates", session.Get(names), name => $"Would remove {name}.", ct));
+            .WithAction(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "certificates", session.Get(names), name => $"Would remove {name}.", ct));
     }
 
-    private static ListCommandDefinition<IngressCertificateItem> Listing() => new(
+    private static ListCommandDefinition<IngressCertificateItem> DefineList() => new(
         new TableDefinition<IngressCertificateItem>(
             ApiJsonContext.Default.IngressCertificateItem,
             certificate => certificate.Name,
@@ -69,10 +69,10 @@ internal static class CertificateCommands
             [
                 new("NAME", (certificate, _) => certificate.Name),
                 new("SOURCE", (certificate, _) => $"{certificate.Source}".ToLowerInvariant()),
-                new("HOSTS", (certificate, cell) => cell.Cut(string.Join(", ", certificate.Hosts), 60)),
+                new("HOSTS", (certificate, cell) => cell.Truncate(string.Join(", ", certificate.Hosts), 60)),
                 new("VALID UNTIL", (certificate, _) => certificate.ValidUntil is { } until ? $"{until:yyyy-MM-dd}" : ""),
-                new("RETRY", (certificate, cell) => certificate.RetryAt is { } at && at > cell.Now ? $"in {AgeFormatter.Text(at - cell.Now)}".ToLowerInvariant() : ""),
-                new("PROBLEM", (certificate, cell) => cell.Cut(certificate.Problem ?? "", 100)),
+                new("RETRY", (certificate, cell) => certificate.RetryAt is { } at && at > cell.Now ? $"in {AgeFormatter.Format(at - cell.Now)}".ToLowerInvariant() : ""),
+                new("PROBLEM", (certificate, cell) => cell.Truncate(certificate.Problem ?? "", 100)),
             ],
             new Dictionary<string, FilterKeyDefinition<IngressCertificateItem>>
             {

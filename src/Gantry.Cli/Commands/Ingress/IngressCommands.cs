@@ -17,24 +17,24 @@ internal static class IngressCommands
         new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(parts)));
 
     private static Command CreateLs(SharedArguments parts) =>
-        SharedArguments.List("Show the status of the ingress proxy on each node").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.Of("nodes"), static () => new ListCommandDefinition<NodeItem>(NodeColumns(), ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem), ct));
+        SharedArguments.CreateListCommand("Show the status of the ingress proxy on each node").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.Build("nodes"), static () => new ListCommandDefinition<NodeItem>(DefineNodeTable(), ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem), ct));
 
-    private static TableDefinition<NodeItem> NodeColumns() => new(
+    private static TableDefinition<NodeItem> DefineNodeTable() => new(
         ApiJsonContext.Default.NodeItem,
         node => node.Id.ToString(),
         node => node.Name,
         [
             new("NODE", (node, _) => node.Name),
             new("ADDRESS", (node, _) => node.Address),
-            new("INGRESS", (node, cell) => node.Labels.GetValueOrDefault("gantry.ingress") == "false" ? "off" : node.IngressProblem is { } problem ? cell.Cut(problem, 100) : "ready"),
+            new("INGRESS", (node, cell) => node.Labels.GetValueOrDefault("gantry.ingress") == "false" ? "off" : node.IngressProblem is { } problem ? cell.Truncate(problem, 100) : "ready"),
         ],
         new Dictionary<string, FilterKeyDefinition<NodeItem>> { ["node"] = new(node => [node.Name]) });
 
     private static Command CreateRoutes(SharedArguments parts) =>
-        new Command("routes", "List the hosts and paths of the ingress, with the services that receive their requests").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("ingress-routes"), Routes, ct));
+        new Command("routes", "List the hosts and paths of the ingress, with the services that receive their requests").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("ingress-routes"), DefineRouteList, ct));
 
-    private static ListCommandDefinition<IngressRouteItem> Routes() => new(
+    private static ListCommandDefinition<IngressRouteItem> DefineRouteList() => new(
         new TableDefinition<IngressRouteItem>(
             ApiJsonContext.Default.IngressRouteItem,
             route => route.Route,
@@ -53,20 +53,20 @@ internal static class IngressCommands
 
     private static Command CreatePause(SharedArguments parts, string verb, string description)
     {
-        var services = SharedArguments.Several(parts.Service());
+        var services = SharedArguments.ToVariadic(parts.CreateServiceArgument());
         return new Command(verb, description).With(services, parts.Common.DryRun)
-            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(services), async name =>
+            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(services), async name =>
             {
-                var service = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("services", name, "ingress", verb)), ApiJsonContext.Default.ServiceItem, ct);
-                session.Printer.Line(session.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName);
+                var service = await session.Api.CallAsync(ApiRequest.Post(session.BuildChangePath("services", name, "ingress", verb)), ApiJsonContext.Default.ServiceItem, ct);
+                session.Printer.WriteLine(session.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName);
                 return ExitCode.Ok;
             }, ct));
     }
 
     private static Command CreateCaddyfile(SharedArguments parts) =>
-        new Command("caddyfile", "Print a Caddyfile that routes requests to the tasks that are currently ready").Does(parts, async (session, ct) =>
+        new Command("caddyfile", "Print a Caddyfile that routes requests to the tasks that are currently ready").WithAction(parts, async (session, ct) =>
         {
-            session.Printer.Line(CaddyfileWriter.Of((await session.Api.GetAsync(ApiPathBuilder.Of("ingress-routes"), ApiJsonContext.Default.ListResponseIngressRouteItem, ct)).Items).TrimEnd());
+            session.Printer.WriteLine(CaddyfileWriter.Write((await session.Api.GetAsync(ApiPathBuilder.Build("ingress-routes"), ApiJsonContext.Default.ListResponseIngressRouteItem, ct)).Items).TrimEnd());
             return ExitCode.Ok;
         });
 }

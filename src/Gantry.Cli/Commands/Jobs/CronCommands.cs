@@ -18,14 +18,14 @@ internal static class CronCommands
 
     private static Command CreateLs(SharedArguments parts)
     {
-        var stack = parts.OfStack("Only show schedules of this stack");
-        return SharedArguments.List("List the schedules of jobs, with their next and last runs").With(stack).Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Of("jobs"), ("stack", session.Get(stack)), ("scheduled", "true")),
-            () => new ListCommandDefinition<JobItem>(Shape(), ApiJsonContext.Default.ListResponseJobItem, ApiJsonContext.Default.WatchEventJobItem),
+        var stack = parts.CreateStackFilter("Only show schedules of this stack");
+        return SharedArguments.CreateListCommand("List the schedules of jobs, with their next and last runs").With(stack).WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("jobs"), ("stack", session.Get(stack)), ("scheduled", "true")),
+            () => new ListCommandDefinition<JobItem>(DefineTable(), ApiJsonContext.Default.ListResponseJobItem, ApiJsonContext.Default.WatchEventJobItem),
             ct));
     }
 
-    private static TableDefinition<JobItem> Shape() => new(
+    private static TableDefinition<JobItem> DefineTable() => new(
         ApiJsonContext.Default.JobItem,
         job => job.Id.ToString(),
         job => job.FullName,
@@ -33,27 +33,27 @@ internal static class CronCommands
             new("NAME", (job, _) => job.FullName),
             new("SCHEDULE", (job, _) => job.Schedule ?? ""),
             new("TIME ZONE", (job, _) => job.TimeZone ?? ""),
-            new("NEXT RUN", (job, _) => NextOf(job)),
-            new("LAST RUN", (job, cell) => job.LastRun is { } run ? AgeFormatter.Ago(cell.Now, run.StartedAt ?? run.CreatedAt) : ""),
-            new("LAST RESULT", (job, cell) => job.LastRun is { } run ? cell.Cut($"{run.State}".ToLowerInvariant() + (run.Reason is null ? "" : $": {run.Reason}"), 60) : ""),
+            new("NEXT RUN", (job, _) => FormatNextRun(job)),
+            new("LAST RUN", (job, cell) => job.LastRun is { } run ? AgeFormatter.FormatAgo(cell.Now, run.StartedAt ?? run.CreatedAt) : ""),
+            new("LAST RESULT", (job, cell) => job.LastRun is { } run ? cell.Truncate($"{run.State}".ToLowerInvariant() + (run.Reason is null ? "" : $": {run.Reason}"), 60) : ""),
         ],
         JobTableDefinition.Filters);
 
-    private static string NextOf(JobItem job) =>
-        job.IsSuspended ? "suspended" : job.NextRun is { } next ? $"{next:yyyy-MM-dd HH:mm zzz}{ClockChange(job)}" : "";
+    private static string FormatNextRun(JobItem job) =>
+        job.IsSuspended ? "suspended" : job.NextRun is { } next ? $"{next:yyyy-MM-dd HH:mm zzz}{DescribeClockChange(job)}" : "";
 
-    private static string ClockChange(JobItem job) => job.ClockChangeRuns is [var first, ..] runs
+    private static string DescribeClockChange(JobItem job) => job.ClockChangeRuns is [var first, ..] runs
         ? string.Create(CultureInfo.InvariantCulture, $" (clocks change on {first:d MMM}: runs at {string.Join(", ", runs.Select(r => $"{r:HH:mm}"))})")
         : "";
 
     private static Command CreateSuspend(SharedArguments parts, string verb, string description)
     {
-        var services = SharedArguments.Several(parts.Service());
+        var services = SharedArguments.ToVariadic(parts.CreateServiceArgument());
         return new Command(verb, description).With(services, parts.Common.DryRun)
-            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(services), async service =>
+            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(services), async service =>
             {
-                var job = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("services", service, verb)), ApiJsonContext.Default.JobItem, ct);
-                session.Printer.Line(session.IsDryRun ? $"Would {verb} {job.FullName}." : job.FullName);
+                var job = await session.Api.CallAsync(ApiRequest.Post(session.BuildChangePath("services", service, verb)), ApiJsonContext.Default.JobItem, ct);
+                session.Printer.WriteLine(session.IsDryRun ? $"Would {verb} {job.FullName}." : job.FullName);
                 return ExitCode.Ok;
             }, ct));
     }

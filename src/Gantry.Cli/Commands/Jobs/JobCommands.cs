@@ -20,50 +20,50 @@ internal static class JobCommands
     /// <summary>The command that starts a run now: <c>job run</c>, and <c>cron trigger</c>.</summary>
     public static Command CreateRun(SharedArguments parts, string name, string description)
     {
-        var service = parts.Service();
+        var service = parts.CreateServiceArgument();
         return new Command(name, description).With(service, parts.Common.Detach, parts.Common.Timeout.Option, parts.Common.DryRun)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var run = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("services", session.Get(service), "runs")), ApiJsonContext.Default.JobRun, ct);
+                var run = await session.Api.CallAsync(ApiRequest.Post(session.BuildChangePath("services", session.Get(service), "runs")), ApiJsonContext.Default.JobRun, ct);
                 if (session.IsDryRun)
                 {
-                    session.Printer.Line($"Would start {run.Name}.");
+                    session.Printer.WriteLine($"Would start {run.Name}.");
                     return ExitCode.Ok;
                 }
 
-                session.Printer.Line($"{run.Name} requested.");
+                session.Printer.WriteLine($"{run.Name} requested.");
                 return session.Get(session.Common.Detach) ? ExitCode.Ok : await new JobRunMonitor(session).FollowAsync(run, ct);
             });
     }
 
     public static Command CreateHistory(SharedArguments parts)
     {
-        var service = parts.Service();
-        return new Command("history", "List the runs of a job").With(service).Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.Of("services", session.Get(service), "runs"),
+        var service = parts.CreateServiceArgument();
+        return new Command("history", "List the runs of a job").With(service).WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.Build("services", session.Get(service), "runs"),
             () => new ListCommandDefinition<JobRun>(JobRunTableDefinition.Create(), ApiJsonContext.Default.ListResponseJobRun, ApiJsonContext.Default.WatchEventJobRun),
             ct));
     }
 
     private static Command CreateLs(SharedArguments parts)
     {
-        var stack = parts.OfStack("Only show jobs of this stack");
-        return SharedArguments.List("List jobs").With(stack).Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Of("jobs"), ("stack", session.Get(stack))),
+        var stack = parts.CreateStackFilter("Only show jobs of this stack");
+        return SharedArguments.CreateListCommand("List jobs").With(stack).WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("jobs"), ("stack", session.Get(stack))),
             () => new ListCommandDefinition<JobItem>(JobTableDefinition.Create(), ApiJsonContext.Default.ListResponseJobItem, ApiJsonContext.Default.WatchEventJobItem),
             ct));
     }
 
     private static Command CreateCancel(SharedArguments parts)
     {
-        var services = SharedArguments.Several(parts.Service());
+        var services = SharedArguments.ToVariadic(parts.CreateServiceArgument());
         var run = new Option<int?>("--run") { Description = "Only cancel the run with this number", HelpName = "N" };
         return new Command("cancel", "Cancel the unfinished runs of one or more jobs").With(services, run, parts.Common.DryRun)
-            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(services), async service =>
+            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(services), async service =>
             {
                 var request = new CancelJobRunsRequest(session.Get(run));
-                var job = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("services", service, "runs", "cancel"), request, ApiJsonContext.Default.CancelJobRunsRequest), ApiJsonContext.Default.JobItem, ct);
-                session.Printer.Line(session.IsDryRun ? $"Would cancel runs of {job.FullName}." : job.FullName);
+                var job = await session.Api.CallAsync(ApiRequest.Post(session.BuildChangePath("services", service, "runs", "cancel"), request, ApiJsonContext.Default.CancelJobRunsRequest), ApiJsonContext.Default.JobItem, ct);
+                session.Printer.WriteLine(session.IsDryRun ? $"Would cancel runs of {job.FullName}." : job.FullName);
                 return ExitCode.Ok;
             }, ct));
     }

@@ -19,9 +19,9 @@ internal static class JobRunTableDefinition
             new("FAILURES", (run, _) => $"{run.Failed}"),
             new("REVISION", (run, _) => $"{run.Revision}", IsWide: true),
             new("SCHEDULED", (run, _) => run.ScheduledFor is { } at ? $"{at:yyyy-MM-dd HH:mm zzz}" : ""),
-            new("STARTED", (run, cell) => run.StartedAt is { } at ? AgeFormatter.Ago(cell.Now, at) : ""),
-            new("TOOK", (run, _) => run is { StartedAt: { } from, FinishedAt: { } to } ? AgeFormatter.Short(to - from) : ""),
-            new("REASON", (run, cell) => cell.Cut(run.Reason ?? "", 60)),
+            new("STARTED", (run, cell) => run.StartedAt is { } at ? AgeFormatter.FormatAgo(cell.Now, at) : ""),
+            new("TOOK", (run, _) => run is { StartedAt: { } from, FinishedAt: { } to } ? AgeFormatter.FormatShort(to - from) : ""),
+            new("REASON", (run, cell) => cell.Truncate(run.Reason ?? "", 60)),
         ],
         new Dictionary<string, FilterKeyDefinition<JobRun>>
         {

@@ -16,8 +16,8 @@ internal static class JobTableDefinition
             new("RUN", (job, _) => job.LastRun is { } run ? $"{run.Number}" : ""),
             new("COMPLETIONS", (job, _) => job.LastRun is { Wanted: > 0 } run ? $"{run.Succeeded}/{run.Wanted}" : ""),
             new("SCHEDULE", (job, _) => job.Schedule ?? ""),
-            new("STARTED", (job, cell) => job.LastRun is { } run ? AgeFormatter.Ago(cell.Now, run.StartedAt ?? run.CreatedAt) : ""),
-            new("REASON", (job, cell) => cell.Cut(job.LastRun?.Reason ?? "", 60)),
+            new("STARTED", (job, cell) => job.LastRun is { } run ? AgeFormatter.FormatAgo(cell.Now, run.StartedAt ?? run.CreatedAt) : ""),
+            new("REASON", (job, cell) => cell.Truncate(job.LastRun?.Reason ?? "", 60)),
         ],
         Filters);
 

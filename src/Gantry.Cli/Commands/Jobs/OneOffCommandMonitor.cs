@@ -17,15 +17,15 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
     {
         try
         {
-            var task = await UntilAsync(t => t.State >= (exec is null ? TaskState.Ready : TaskState.Running), ct);
+            var task = await WaitUntilAsync(t => t.State >= (exec is null ? TaskState.Ready : TaskState.Running), ct);
             if (exec is not null)
                 return await new ExecSession(session.Api, session.Environment, exec).RunAsync($"{task.Id}", ct);
 
             await (task.Observed.State == TaskState.Ready
                 ? new ExecSession(session.Api, session.Environment, new ExecRequest([]) { Attach = true }).RunAsync($"{task.Id}", ct)
                 : ReadLogAsync(task, ct));
-            var ended = await UntilAsync(t => t.State.IsTerminal(), ct);
-            return ended.Observed.ExitCode ?? throw Failed(ended);
+            var ended = await WaitUntilAsync(t => t.State.IsTerminal(), ct);
+            return ended.Observed.ExitCode ?? throw CreateFailureError(ended);
         }
         finally
         {
@@ -38,32 +38,32 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
     // A worker of an earlier release does not wait for us, and no worker waits for long.
     private Task<int> ReadLogAsync(TaskItem task, CancellationToken ct)
     {
-        session.Printer.Warning("The container started before this command could attach to it. Its output is read from its log, which keeps only text.");
+        session.Printer.WriteWarning("The container started before this command could attach to it. Its output is read from its log, which keeps only text.");
         var style = new LogOutputOptions(ShowsTime: false, ShowsTask: false, IsRaw: false, IsJson: false);
         return new LogReader(session, new LogQuery(Follow: true, null, null, null), style).RunAsync($"{task.Id}", isOfTask: true, ct);
     }
 
     /// <exception cref="CliException">The task has ended without having started.</exception>
-    private async Task<TaskItem> UntilAsync(Func<ObservedTaskStatus, bool> isReached, CancellationToken ct)
+    private async Task<TaskItem> WaitUntilAsync(Func<ObservedTaskStatus, bool> isReached, CancellationToken ct)
     {
         var said = TaskStatusMessages.NoNodeYet;
-        var path = ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("service", run.ServiceId.ToString()));
+        var path = ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", run.ServiceId.ToString()));
         await foreach (var item in new ServerSentEventReader(session.Api, session.Time).ReadAsync(path, ct))
         {
             if (Read(item.EventType, item.Data) is not { } task)
                 continue;
             if (task.Observed.StartedAt is null && task.Observed.State.IsTerminal())
-                throw Failed(task);
+                throw CreateFailureError(task);
             if (isReached(task.Observed))
                 return task;
             if (task.Observed is { State: TaskState.Pending, Message: var message } && message != said)
-                session.Printer.Note($"{task.Name}: {said = message}");
+                session.Printer.WriteNote($"{task.Name}: {said = message}");
         }
 
         throw new CliException(ExitCode.ExecFailed, $"The server closed the event stream before {run.Name} ended.", $"Check its state with: gantry job history {run.Stack}_{run.Service}");
     }
 
-    private static CliException Failed(TaskItem task) => new(ExitCode.ExecFailed, $"{task.Name} failed: {task.Observed.Reason}");
+    private static CliException CreateFailureError(TaskItem task) => new(ExitCode.ExecFailed, $"{task.Name} failed: {task.Observed.Reason}");
 
     private static TaskItem? Read(string type, string json) => type switch
     {
@@ -76,7 +76,7 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
     {
         try
         {
-            var path = ApiPathBuilder.Of("services", run.ServiceId.ToString(), "runs", "cancel");
+            var path = ApiPathBuilder.Build("services", run.ServiceId.ToString(), "runs", "cancel");
             await session.Api.CallAsync(ApiRequest.Post(path, new CancelJobRunsRequest(), ApiJsonContext.Default.CancelJobRunsRequest), ApiJsonContext.Default.JobItem, CancellationToken.None);
         }
         catch (CliException e) when (e.ExitCode != ExitCode.Unreachable)
@@ -85,7 +85,7 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
         }
         catch (CliException e)
         {
-            session.Printer.Note($"{run.Name} may still be running: {e.Message}");
+            session.Printer.WriteNote($"{run.Name} may still be running: {e.Message}");
         }
     }
 }

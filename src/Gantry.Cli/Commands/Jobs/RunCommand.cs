@@ -10,21 +10,21 @@ internal static class RunCommand
 {
     public static Command Create(SharedArguments parts)
     {
-        var service = parts.Service();
+        var service = parts.CreateServiceArgument();
         var words = new Argument<string[]>("CMD") { Description = "Command and arguments", Arity = ArgumentArity.OneOrMore };
         var interactive = new Option<bool>("--interactive", "-i") { Description = "Pass standard input to the command. Only works if the image contains the program 'sleep'" };
         var tty = new Option<bool>("--tty", "-t") { Description = "Allocate a terminal. Only works if the image contains the program 'sleep'" };
         var detach = new Option<bool>("--detach", "-d") { Description = "Run in the background, and print the name to use with 'gantry logs'" };
         return new Command("run", "Run a command in a new container with the image and settings of a service, and exit with the exit code of the command").With(interactive, tty, detach, service, words)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var exec = RequestOf(session, session.Get(words), session.Get(interactive), session.Get(tty), session.Get(detach));
+                var exec = BuildExecRequest(session, session.Get(words), session.Get(interactive), session.Get(tty), session.Get(detach));
                 var request = new OneOffCommandRequest(exec is null ? session.Get(words) : [], exec is not null, AwaitsClient: exec is null && !session.Get(detach));
                 var run = await session.Api.CallAsync(
-                    ApiRequest.Post(ApiPathBuilder.Of("services", session.Get(service), "run-once"), request, ApiJsonContext.Default.OneOffCommandRequest), ApiJsonContext.Default.JobRun, ct);
+                    ApiRequest.Post(ApiPathBuilder.Build("services", session.Get(service), "run-once"), request, ApiJsonContext.Default.OneOffCommandRequest), ApiJsonContext.Default.JobRun, ct);
                 if (!session.Get(detach))
                     return await new OneOffCommandMonitor(session, run).FollowAsync(exec, ct);
-                session.Printer.Line($"{run.Stack}_{run.Service}");
+                session.Printer.WriteLine($"{run.Stack}_{run.Service}");
                 return ExitCode.Ok;
             });
     }
@@ -32,15 +32,15 @@ internal static class RunCommand
     /// <returns>
     /// Null when the container runs the command itself: then it keeps running if the connection breaks.
     /// </returns>
-    private static ExecRequest? RequestOf(CommandContext session, IReadOnlyList<string> words, bool isInteractive, bool isTerminal, bool isDetached)
+    private static ExecRequest? BuildExecRequest(CommandContext session, IReadOnlyList<string> words, bool isInteractive, bool isTerminal, bool isDetached)
     {
         if (!isInteractive && !isTerminal)
             return null;
         if (isDetached)
-            throw CliException.Usage("-d cannot be used with -i or -t.", "Remove one of them.");
+            throw CliException.CreateUsageError("-d cannot be used with -i or -t.", "Remove one of them.");
         if (isTerminal && !session.Environment.InIsTerminal)
-            throw CliException.Usage("-t needs a terminal, but standard input is not a terminal.", "Remove -t.");
-        var size = isTerminal ? Terminal.SizeOf(Terminal.StandardOutput) : null;
+            throw CliException.CreateUsageError("-t needs a terminal, but standard input is not a terminal.", "Remove -t.");
+        var size = isTerminal ? Terminal.GetSize(Terminal.StandardOutput) : null;
         return new ExecRequest(words, isTerminal, isInteractive, size?.Rows ?? 0, size?.Columns ?? 0);
     }
 }

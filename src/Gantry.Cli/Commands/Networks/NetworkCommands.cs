@@ -11,7 +11,7 @@ internal static class NetworkCommands
     public static Command Create(SharedArguments parts) =>
         new Command("network", "Manage networks").With(CreateLs(parts), CreateInspect(parts), NetworkStatusCommands.CreateMesh(parts), NetworkStatusCommands.CreateCheck(parts), NetworkDnsExportCommand.Create(parts));
 
-    private static ListCommandDefinition<NetworkItem> Listing() => new(
+    private static ListCommandDefinition<NetworkItem> DefineList() => new(
         new TableDefinition<NetworkItem>(
             ApiJsonContext.Default.NetworkItem,
             network => network.Name,
@@ -34,13 +34,13 @@ internal static class NetworkCommands
 
     private static Command CreateLs(SharedArguments parts)
     {
-        return SharedArguments.List("List networks").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("networks"), Listing, ct));
+        return SharedArguments.CreateListCommand("List networks").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("networks"), DefineList, ct));
     }
 
     private static Command CreateInspect(SharedArguments parts)
     {
-        var networks = SharedArguments.Several(parts.Network());
-        return new Command("inspect", "Show details of one or more networks").With(networks).Inspects(parts)
-            .Does(parts, (session, ct) => session.InspectAsync("networks", session.Get(networks), Listing, ApiJsonContext.Default.NetworkItem, ct));
+        var networks = SharedArguments.ToVariadic(parts.CreateNetworkArgument());
+        return new Command("inspect", "Show details of one or more networks").With(networks).WithInspectOptions(parts)
+            .WithAction(parts, (session, ct) => session.InspectAsync("networks", session.Get(networks), DefineList, ApiJsonContext.Default.NetworkItem, ct));
     }
 }

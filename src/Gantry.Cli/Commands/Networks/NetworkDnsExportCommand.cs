@@ -23,27 +23,27 @@ internal static class NetworkDnsExportCommand
             Description = "hosts: lines for /etc/hosts or dnsmasq; zone: a zone file with SRV records, for BIND, Knot or CoreDNS; corefile: CoreDNS configuration that reads the zone from /etc/gantry/zone",
         };
         form.AcceptOnlyFromAmong("hosts", "zone", "corefile");
-        return new Command("export", "Print the DNS records of all services, for use in another DNS server").With(form).Does(parts, async (session, ct) =>
+        return new Command("export", "Print the DNS records of all services, for use in another DNS server").With(form).WithAction(parts, async (session, ct) =>
         {
             var chosen = session.Get(form);
             if (chosen == "corefile")
             {
-                session.Printer.Line(Corefile);
+                session.Printer.WriteLine(Corefile);
                 return ExitCode.Ok;
             }
 
             // A service on several networks is known by its address on the first of them, as for processes of a node.
-            var status = await NetworkStatusCommands.StatusAsync(session, service: null, ct);
+            var status = await NetworkStatusCommands.FetchStatusAsync(session, service: null, ct);
             var services = status.Nodes.SelectMany(n => n.Services).OrderBy(s => s.DnsName, StringComparer.Ordinal).ThenBy(s => s.Network, StringComparer.Ordinal).DistinctBy(s => s.DnsName);
-            foreach (var line in chosen == "zone" ? ZoneOf(services, session.Time.GetUtcNow()) : services.SelectMany(HostsOf))
-                session.Printer.Line(line);
+            foreach (var line in chosen == "zone" ? FormatZone(services, session.Time.GetUtcNow()) : services.SelectMany(FormatHosts))
+                session.Printer.WriteLine(line);
             return ExitCode.Ok;
         });
     }
 
-    private static IEnumerable<string> HostsOf(ServiceEndpointStatus service)
+    private static IEnumerable<string> FormatHosts(ServiceEndpointStatus service)
     {
-        if (Virtual(service) is { } address)
+        if (GetVirtualAddress(service) is { } address)
             yield return $"{address} {service.DnsName}";
 
         // The first name of an address is the one that it has in the reverse direction.
@@ -52,19 +52,19 @@ internal static class NetworkDnsExportCommand
     }
 
     // Servers load a zone again when its serial number has grown.
-    private static IEnumerable<string> ZoneOf(IEnumerable<ServiceEndpointStatus> services, DateTimeOffset now) =>
+    private static IEnumerable<string> FormatZone(IEnumerable<ServiceEndpointStatus> services, DateTimeOffset now) =>
     [
         "$TTL 5",
         string.Create(CultureInfo.InvariantCulture, $"gantry.internal. SOA ns.gantry.internal. hostmaster.gantry.internal. {now.ToUnixTimeSeconds()} 60 60 604800 5"),
         "gantry.internal. NS ns.gantry.internal.",
         "ns.gantry.internal. A 127.0.0.1",
-        .. services.SelectMany(RecordsOf),
+        .. services.SelectMany(FormatRecords),
     ];
 
-    private static IEnumerable<string> RecordsOf(ServiceEndpointStatus service)
+    private static IEnumerable<string> FormatRecords(ServiceEndpointStatus service)
     {
         var replicas = service.Replicas.Select(r => (r.Name, r.Address)).ToList();
-        var targets = Virtual(service) is { } address ? [(service.DnsName, address)] : replicas;
+        var targets = GetVirtualAddress(service) is { } address ? [(service.DnsName, address)] : replicas;
         return
         [
             .. targets.Select(t => $"{service.DnsName}. A {t.Item2}"),
@@ -81,5 +81,5 @@ internal static class NetworkDnsExportCommand
     // A port name can be any text, including text that a zone file would parse as a record.
     private static bool IsLabel(string? name) => name is { Length: > 0 and < 63 } && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
 
-    private static string? Virtual(ServiceEndpointStatus service) => service.Replicas.Count > 0 ? service.VirtualAddress : null;
+    private static string? GetVirtualAddress(ServiceEndpointStatus service) => service.Replicas.Count > 0 ? service.VirtualAddress : null;
 }

@@ -12,33 +12,33 @@ internal static class NetworkStatusCommands
     private static readonly TimeSpan AskedWithin = TimeSpan.FromSeconds(30);
 
     public static Command CreateMesh(SharedArguments parts) =>
-        new Command("mesh", "Show the network connections between nodes").With(parts.Common.Output, parts.Common.Format).Does(parts, async (session, ct) =>
+        new Command("mesh", "Show the network connections between nodes").With(parts.Common.Output, parts.Common.Format).WithAction(parts, async (session, ct) =>
         {
-            var form = session.DocumentForm();
-            var status = await StatusAsync(session, service: null, ct);
+            var form = session.GetDocumentFormat();
+            var status = await FetchStatusAsync(session, service: null, ct);
             session.PrintDocument(form, status, "mesh", static () => ApiJsonContext.Default.ClusterNetworkStatus, s => Print(session, s));
             return ExitCode.Ok;
         });
 
     public static Command CreateCheck(SharedArguments parts)
     {
-        var service = SharedArguments.Optional(parts.Service(), "Only check this service");
-        return new Command("check", "Check on every node that DNS names, virtual IPs and the ingress point to the running containers, and report problems").With(service, parts.Common.Output, parts.Common.Format).Does(parts, async (session, ct) =>
+        var service = SharedArguments.ToOptional(parts.CreateServiceArgument(), "Only check this service");
+        return new Command("check", "Check on every node that DNS names, virtual IPs and the ingress point to the running containers, and report problems").With(service, parts.Common.Output, parts.Common.Format).WithAction(parts, async (session, ct) =>
         {
-            var form = session.DocumentForm();
-            var name = session.Get(service) is { } given ? (await session.Api.GetAsync(ApiPathBuilder.Of("services", given), ApiJsonContext.Default.ServiceItem, ct)).FullName : null;
-            var status = await StatusAsync(session, name, ct);
+            var form = session.GetDocumentFormat();
+            var name = session.Get(service) is { } given ? (await session.Api.GetAsync(ApiPathBuilder.Build("services", given), ApiJsonContext.Default.ServiceItem, ct)).FullName : null;
+            var status = await FetchStatusAsync(session, name, ct);
             session.PrintDocument(form, status, "check", static () => ApiJsonContext.Default.ClusterNetworkStatus, s =>
             {
                 foreach (var finding in s.Findings)
-                    session.Printer.Line(finding.Text);
+                    session.Printer.WriteLine(finding.Text);
                 if (s.Findings.Count == 0)
-                    session.Printer.Line($"{name ?? "All services"}: DNS names and virtual IPs point to the running replicas on {CheckedNodes(s)}.");
+                    session.Printer.WriteLine($"{name ?? "All services"}: DNS names and virtual IPs point to the running replicas on {DescribeCheckedNodes(s)}.");
             });
             return status.Findings.Count > 0 ? ExitCode.Error : status.Missing.Count > 0 ? ExitCode.Partial : ExitCode.Ok;
         });
 
-        static string CheckedNodes(ClusterNetworkStatus status) => (status.Nodes.Count, status.Missing.Count) switch
+        static string DescribeCheckedNodes(ClusterNetworkStatus status) => (status.Nodes.Count, status.Missing.Count) switch
         {
             (1, 0) => "the node",
             (var all, 0) => $"all {all} nodes",
@@ -47,11 +47,11 @@ internal static class NetworkStatusCommands
     }
 
     /// <param name="service">Full name; null for all.</param>
-    public static async Task<ClusterNetworkStatus> StatusAsync(CommandContext session, string? service, CancellationToken ct)
+    public static async Task<ClusterNetworkStatus> FetchStatusAsync(CommandContext session, string? service, CancellationToken ct)
     {
-        var status = await session.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Of("network-status"), ("service", service)), ApiJsonContext.Default.ClusterNetworkStatus, AskedWithin, ct);
+        var status = await session.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("network-status"), ("service", service)), ApiJsonContext.Default.ClusterNetworkStatus, AskedWithin, ct);
         if (status.Missing.Count > 0)
-            session.Printer.Warning($"No response from {string.Join(", ", status.Missing)}.");
+            session.Printer.WriteWarning($"No response from {string.Join(", ", status.Missing)}.");
         return status;
     }
 
@@ -67,9 +67,9 @@ internal static class NetworkStatusCommands
                     node.Node,
                     peer.Node,
                     peer.Endpoint ?? "unencrypted",
-                    peer.LastHandshake is { } at ? AgeFormatter.Ago(session.Time.GetUtcNow(), at) : "-",
-                    ByteSizeFormatter.Text(peer.ReceivedBytes),
-                    ByteSizeFormatter.Text(peer.SentBytes),
+                    peer.LastHandshake is { } at ? AgeFormatter.FormatAgo(session.Time.GetUtcNow(), at) : "-",
+                    ByteSizeFormatter.Format(peer.ReceivedBytes),
+                    ByteSizeFormatter.Format(peer.SentBytes),
                     peer.RoundTripMilliseconds is { } milliseconds ? string.Create(CultureInfo.InvariantCulture, $"{milliseconds:0.0} ms") : "no answer",
                     $"{peer.Mtu}",
                 ]);
@@ -77,10 +77,10 @@ internal static class NetworkStatusCommands
         }
 
         if (status.Nodes.All(n => n.Peers.Count == 0))
-            session.Printer.Line("No node is connected to other nodes.");
+            session.Printer.WriteLine("No node is connected to other nodes.");
         else
-            table.Lines().ToList().ForEach(session.Printer.Line);
+            table.FormatLines().ToList().ForEach(session.Printer.WriteLine);
         foreach (var finding in status.Findings.Where(f => f.Service is null))
-            session.Printer.Warning(finding.Text);
+            session.Printer.WriteWarning(finding.Text);
     }
 }

@@ -19,15 +19,15 @@ internal static class JoinTokenCommands
         var uses = new Option<int>("--uses") { Description = "Number of machines that can join with this token", HelpName = "N", DefaultValueFactory = _ => 1 };
         return new Command("create", "Create a join token and print the command to run on the new machine; with -q print only the token")
             .With(role, ttl, uses, parts.Common.Quiet, parts.Common.DryRun)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var request = new CreateJoinTokenRequest(RoleOf(session.Get(role) ?? "worker"), SecondsOf(session.Get(ttl) ?? "1h"), session.Get(uses));
+                var request = new CreateJoinTokenRequest(ParseRole(session.Get(role) ?? "worker"), ParseSeconds(session.Get(ttl) ?? "1h"), session.Get(uses));
                 var made = await session.Api.CallAsync(
-                    ApiRequest.Post(session.ChangePath("join-tokens"), request, ApiJsonContext.Default.CreateJoinTokenRequest), ApiJsonContext.Default.NewJoinToken, ct);
+                    ApiRequest.Post(session.BuildChangePath("join-tokens"), request, ApiJsonContext.Default.CreateJoinTokenRequest), ApiJsonContext.Default.NewJoinToken, ct);
                 if (session.IsDryRun)
-                    session.Printer.Line($"Would create a token for {made.Token.UsesLeft} {(made.Token.UsesLeft == 1 ? "machine" : "machines")}, valid until {made.Token.ExpiresAt:u}.");
+                    session.Printer.WriteLine($"Would create a token for {made.Token.UsesLeft} {(made.Token.UsesLeft == 1 ? "machine" : "machines")}, valid until {made.Token.ExpiresAt:u}.");
                 else if (session.IsQuiet)
-                    session.Printer.Line(made.Text);
+                    session.Printer.WriteLine(made.Text);
                 else
                     Explain(session, made);
                 return ExitCode.Ok;
@@ -36,8 +36,8 @@ internal static class JoinTokenCommands
 
     private static Command CreateLs(SharedArguments parts)
     {
-        return SharedArguments.List("List join tokens").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.Of("join-tokens"),
+        return SharedArguments.CreateListCommand("List join tokens").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.Build("join-tokens"),
             static () => new ListCommandDefinition<JoinTokenItem>(JoinTokenTableDefinition.Create(), ApiJsonContext.Default.ListResponseJoinTokenItem, ApiJsonContext.Default.WatchEventJoinTokenItem),
             ct));
     }
@@ -47,22 +47,22 @@ internal static class JoinTokenCommands
         var tokens = new Argument<string[]>("TOKEN") { Description = "IDs of the join tokens, or unique prefixes of them", Arity = ArgumentArity.OneOrMore };
         var command = new Command("revoke", "Revoke join tokens. Machines that have already joined stay in the cluster").With(tokens, parts.Common.DryRun);
         command.Aliases.Add("rm");
-        return command.Does(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "join-tokens", session.Get(tokens), token => $"Would revoke {token}.", ct));
+        return command.WithAction(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "join-tokens", session.Get(tokens), token => $"Would revoke {token}.", ct));
     }
 
     private static void Explain(CommandContext session, NewJoinToken made)
     {
-        session.Printer.Line($"To add a machine to the cluster, run this command on it as root within {AgeFormatter.Short(made.Token.ExpiresAt - made.Token.CreatedAt)}:");
-        session.Printer.Line();
-        session.Printer.Line($"  gantry worker --join {made.Managers[0]} --token {made.Text}");
+        session.Printer.WriteLine($"To add a machine to the cluster, run this command on it as root within {AgeFormatter.FormatShort(made.Token.ExpiresAt - made.Token.CreatedAt)}:");
+        session.Printer.WriteLine();
+        session.Printer.WriteLine($"  gantry worker --join {made.Managers[0]} --token {made.Text}");
     }
 
-    private static NodeRole RoleOf(string text) => text switch
+    private static NodeRole ParseRole(string text) => text switch
     {
         "worker" => NodeRole.Worker,
         "manager" => NodeRole.Manager,
-        _ => throw CliException.Usage($"--role {text}: must be worker."),
+        _ => throw CliException.CreateUsageError($"--role {text}: must be worker."),
     };
 
-    private static int SecondsOf(string text) => (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds);
+    private static int ParseSeconds(string text) => (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds);
 }

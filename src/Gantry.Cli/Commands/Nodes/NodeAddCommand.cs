@@ -21,19 +21,19 @@ internal static class NodeAddCommand
         var noInstall = new Option<bool>("--no-install") { Description = "Do not install Docker, nft or wg; fail if they are missing" };
         return new Command("add", "Add a machine to the cluster over SSH: install Docker if needed, copy gantry to it, start the worker and join")
             .With(machine, name, role, labels, identity, options, hostKey, join, binary, noInstall, parts.Common.DryRun, parts.Common.Quiet)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
                 if (session.Get(role) is { } other and not "worker")
-                    throw CliException.Usage($"--role {other}: must be worker.");
+                    throw CliException.CreateUsageError($"--role {other}: must be worker.");
                 var target = SshTarget.Parse(session.Get(machine));
-                var settings = new SshSettings(session.Get(identity), session.All(options), session.Environment.InIsTerminal);
-                settings.Refuse();
+                var settings = new SshSettings(session.Get(identity), session.GetAll(options), session.Environment.InIsTerminal);
+                settings.Validate();
                 var request = new NodeAddOptions(
                     session.Get(name) is { } given ? NodeOptionParser.ParseName(given) : null,
                     session.Get(join) is { } address ? NodeOptionParser.ParseManagerAddress("--join", address).ToString().TrimEnd('/') : null,
                     !session.Get(noInstall),
-                    LabelsOf(session.All(labels)),
-                    await BinaryUpload.OfAsync(session.Get(binary), ct));
+                    ParseLabels(session.GetAll(labels)),
+                    await BinaryUpload.CreateAsync(session.Get(binary), ct));
                 var folder = Directory.CreateTempSubdirectory("gantry-node-add-");
                 try
                 {
@@ -48,13 +48,13 @@ internal static class NodeAddCommand
             });
     }
 
-    private static SortedDictionary<string, string> LabelsOf(IReadOnlyList<string> texts)
+    private static SortedDictionary<string, string> ParseLabels(IReadOnlyList<string> texts)
     {
         var labels = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var text in texts)
         {
             if (text.Split('=', 2) is not [{ Length: > 0 } key, var value])
-                throw CliException.Usage($"Invalid label '{text}' for --label.", "Use KEY=VALUE.");
+                throw CliException.CreateUsageError($"Invalid label '{text}' for --label.", "Use KEY=VALUE.");
             labels[key] = value;
         }
 

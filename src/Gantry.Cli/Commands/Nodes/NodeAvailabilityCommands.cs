@@ -19,9 +19,9 @@ internal static class NodeAvailabilityCommands
 
     private static Command Create(SharedArguments parts, string verb, string description, NodeAvailability availability)
     {
-        var nodes = SharedArguments.Several(parts.Node());
+        var nodes = SharedArguments.ToVariadic(parts.CreateNodeArgument());
         return new Command(verb, description).With(nodes, parts.Common.DryRun, parts.Common.Quiet)
-            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(nodes), async node =>
+            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(nodes), async node =>
             {
                 NodeCommands.Print(session, await NodeCommands.UpdateAsync(session, node, new NodeUpdateRequest(availability), ct));
                 return Output.ExitCode.Ok;

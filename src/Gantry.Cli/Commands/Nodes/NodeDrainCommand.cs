@@ -12,16 +12,16 @@ internal static class NodeDrainCommand
 {
     public static Command Create(SharedArguments parts)
     {
-        var node = parts.Node();
+        var node = parts.CreateNodeArgument();
         var timeout = new TimeoutOption("The drain", minutes: 5);
         var moveVolumes = new Option<bool>("--move-volumes") { Description = "First move the volumes that services need to other nodes, like 'gantry volume move'" };
         var force = new Option<bool>("--force") { Description = "Drain the node even if services stop because their volumes are on it" };
         return new Command("drain", "Move all tasks off a node, and wait until none is left. The node gets no new tasks until 'gantry node uncordon'")
             .With(node, moveVolumes, force, timeout.Option, parts.Common.Detach, parts.Common.DryRun, parts.Common.Quiet)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var limit = timeout.Of(session);
-                var name = await NodeNameResolver.ResolvedAsync(session, session.Get(node), ct);
+                var limit = timeout.GetTimeout(session);
+                var name = await NodeNameResolver.ResolveAsync(session, session.Get(node), ct);
                 if (await PrepareAsync(session, name, session.Get(moveVolumes), session.Get(force), ct) is not ExitCode.Ok and var exitCode)
                     return exitCode;
 
@@ -47,10 +47,10 @@ internal static class NodeDrainCommand
     {
         var plan = await GetPlanAsync(session, node, ct);
         foreach (var task in plan.Tasks)
-            session.Printer.Warning(task);
+            session.Printer.WriteWarning(task);
         var staying = plan.Volumes.Where(v => !movesVolumes || v.Target is null).ToList();
         if (isForced)
-            staying.ForEach(v => session.Printer.Warning($"{string.Join(", ", v.Services)} cannot run while {node} is drained: the data of volume {v.Name} stays there."));
+            staying.ForEach(v => session.Printer.WriteWarning($"{string.Join(", ", v.Services)} cannot run while {node} is drained: the data of volume {v.Name} stays there."));
         else if (movesVolumes && staying.Count > 0)
             throw new CliException(ExitCode.Error, $"Not all volumes can be moved off {node}. Nothing was changed.", "Add --force to move the others and stop these services.") { Details = staying.ConvertAll(v => v.Describe()) };
         return movesVolumes ? await MoveVolumesAsync(session, node, plan, ct) : ExitCode.Ok;
@@ -70,7 +70,7 @@ internal static class NodeDrainCommand
     }
 
     private static Task<DrainPlan> GetPlanAsync(CommandContext session, string node, CancellationToken ct) =>
-        session.Api.GetAsync(ApiPathBuilder.Of("nodes", node, "drain-plan"), ApiJsonContext.Default.DrainPlan, ct);
+        session.Api.GetAsync(ApiPathBuilder.Build("nodes", node, "drain-plan"), ApiJsonContext.Default.DrainPlan, ct);
 
     private static async Task<int> WaitAsync(CommandContext session, NodeItem node, TimeSpan? limit, CancellationToken ct)
     {
@@ -83,24 +83,24 @@ internal static class NodeDrainCommand
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            session.Printer.Note($"The drain continues in the background. Follow it with: gantry node drain {node.Name}");
+            session.Printer.WriteNote($"The drain continues in the background. Follow it with: gantry node drain {node.Name}");
             return ExitCode.Interrupted;
         }
         catch (OperationCanceledException)
         {
-            throw TimedOut(node, await follower.RefreshAsync(ct), limit ?? TimeSpan.Zero);
+            throw CreateTimeoutError(node, await follower.RefreshAsync(ct), limit ?? TimeSpan.Zero);
         }
 
         // The last change says that the node is empty, but others that came with it may not have arrived yet.
         foreach (var waiting in await follower.RefreshAsync(ct))
-            session.Printer.Warning($"{waiting.Task}: {waiting.Why}");
-        session.Printer.Line(session.IsQuiet ? node.Id.ToString() : $"{node.Name} is empty.");
+            session.Printer.WriteWarning($"{waiting.Task}: {waiting.Why}");
+        session.Printer.WriteLine(session.IsQuiet ? node.Id.ToString() : $"{node.Name} is empty.");
         return ExitCode.Ok;
     }
 
-    private static CliException TimedOut(NodeItem node, IReadOnlyList<DrainBlockingTask> left, TimeSpan limit) => new(
+    private static CliException CreateTimeoutError(NodeItem node, IReadOnlyList<DrainBlockingTask> left, TimeSpan limit) => new(
         left.Any(t => t.HasNoPlace) ? ExitCode.PlacementBlocked : ExitCode.TimedOut,
-        $"Timed out after {AgeFormatter.Short(limit)}: {node.Name} still has tasks. The drain continues in the background.",
+        $"Timed out after {AgeFormatter.FormatShort(limit)}: {node.Name} still has tasks. The drain continues in the background.",
         $"Follow it with: gantry node drain {node.Name}; cancel it with: gantry node uncordon {node.Name}")
     {
         Details = [.. left.Select(t => $"{t.Task}: {t.Why}")],

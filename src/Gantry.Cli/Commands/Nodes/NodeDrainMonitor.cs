@@ -9,7 +9,7 @@ namespace Gantry.Cli.Commands.Nodes;
 /// <summary>Follows the drain of a node until no task is left on it, and prints once for each task what it is waiting for.</summary>
 internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
 {
-    private readonly string _path = ApiPathBuilder.Of("nodes", node.Id.ToString(), "leaving");
+    private readonly string _path = ApiPathBuilder.Build("nodes", node.Id.ToString(), "leaving");
     private readonly SortedDictionary<string, DrainBlockingTask> _left = [];
     private readonly Dictionary<string, string> _told = [];
 
@@ -22,9 +22,9 @@ internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
         await foreach (var item in new ServerSentEventReader(session.Api, session.Time).ReadAsync(_path, ct))
         {
             if (item.EventType == "list")
-                Take(Read(item.Data, ApiJsonContext.Default.ListResponseDrainBlockingTask));
+                Apply(Read(item.Data, ApiJsonContext.Default.ListResponseDrainBlockingTask));
             else if (item.EventType == "change")
-                Take(Read(item.Data, ApiJsonContext.Default.WatchEventDrainBlockingTask));
+                Apply(Read(item.Data, ApiJsonContext.Default.WatchEventDrainBlockingTask));
             else
                 continue;
             Print();
@@ -40,7 +40,7 @@ internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
     {
         try
         {
-            Take(await session.Api.GetAsync(_path, ApiJsonContext.Default.ListResponseDrainBlockingTask, ct));
+            Apply(await session.Api.GetAsync(_path, ApiJsonContext.Default.ListResponseDrainBlockingTask, ct));
         }
         catch (CliException)
         {
@@ -53,14 +53,14 @@ internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
     private static T Read<T>(string json, JsonTypeInfo<T> type) =>
         JsonSerializer.Deserialize(json, type) ?? throw new CliException(ExitCode.Error, "The server sent an event without data.");
 
-    private void Take(ListResponse<DrainBlockingTask> list)
+    private void Apply(ListResponse<DrainBlockingTask> list)
     {
         _left.Clear();
         foreach (var task in list.Items)
             _left[task.Id.ToString()] = task;
     }
 
-    private void Take(WatchEvent<DrainBlockingTask> change)
+    private void Apply(WatchEvent<DrainBlockingTask> change)
     {
         if (change.Item is { } task)
             _left[change.Id] = task;
@@ -75,7 +75,7 @@ internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
         foreach (var task in Left.Where(t => !t.IsGone && _told.GetValueOrDefault(t.Task) != t.Why))
         {
             _told[task.Task] = task.Why;
-            session.Printer.Line($"{task.Task}: {task.Why}");
+            session.Printer.WriteLine($"{task.Task}: {task.Why}");
         }
 
         session.Printer.Flush();

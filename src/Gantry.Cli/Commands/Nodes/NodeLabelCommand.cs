@@ -9,17 +9,17 @@ internal static class NodeLabelCommand
 {
     public static Command Create(SharedArguments parts)
     {
-        var node = parts.Node();
+        var node = parts.CreateNodeArgument();
         var labels = new Argument<string[]>("LABEL") { Description = "KEY=VALUE sets a label, KEY- removes it", Arity = ArgumentArity.OneOrMore };
         return new Command("label", "Set or remove labels of a node").With(node, labels, parts.Common.DryRun, parts.Common.Quiet)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                NodeCommands.Print(session, await NodeCommands.UpdateAsync(session, session.Get(node), RequestOf(session.Get(labels)), ct));
+                NodeCommands.Print(session, await NodeCommands.UpdateAsync(session, session.Get(node), ParseRequest(session.Get(labels)), ct));
                 return ExitCode.Ok;
             });
     }
 
-    private static NodeUpdateRequest RequestOf(IReadOnlyList<string> texts)
+    private static NodeUpdateRequest ParseRequest(IReadOnlyList<string> texts)
     {
         var set = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var removed = new SortedSet<string>(StringComparer.Ordinal);
@@ -31,11 +31,11 @@ internal static class NodeLabelCommand
             else if (text is [.. { Length: > 0 } gone, '-'] && !text.Contains('='))
                 removed.Add(gone);
             else
-                throw CliException.Usage($"Invalid label '{text}'.", "Use KEY=VALUE to set a label, or KEY- to remove it.");
+                throw CliException.CreateUsageError($"Invalid label '{text}'.", "Use KEY=VALUE to set a label, or KEY- to remove it.");
         }
 
         return set.Keys.FirstOrDefault(removed.Contains) is { } both
-            ? throw CliException.Usage($"The label '{both}' is both set and removed.", "Use only one of them.")
+            ? throw CliException.CreateUsageError($"The label '{both}' is both set and removed.", "Use only one of them.")
             : new NodeUpdateRequest(LabelAdd: set.Count > 0 ? set : null, LabelRemove: removed.Count > 0 ? [.. removed] : null);
     }
 }

@@ -12,20 +12,20 @@ internal static class NodeLoadTableDefinition
         Columns =
         [
             new("NAME", (node, _) => node.Name),
-            new("STATUS", (node, _) => NodeTableDefinition.Status(node)),
+            new("STATUS", (node, _) => NodeTableDefinition.FormatStatus(node)),
             new("CPU", (node, _) => $"{node.Usage.CpuShare:0%} of {node.Facts.Cpus}"),
             new("CPU RESERVED", (node, _) => $"{node.Held.CpuNanos / 1e9:0.##}"),
-            new("MEMORY", (node, _) => $"{ByteSizeFormatter.Text(node.Usage.MemoryUsedBytes)} / {ByteSizeFormatter.Text(node.Facts.MemoryBytes)}"),
-            new("MEMORY %", (node, _) => Share(node.Usage.MemoryUsedBytes, node.Facts.MemoryBytes)),
-            new("MEMORY RESERVED", (node, _) => ByteSizeFormatter.Text(node.Held.MemoryBytes)),
-            new("DISK", (node, _) => $"{ByteSizeFormatter.Text(node.Usage.DiskUsedBytes)} / {ByteSizeFormatter.Text(node.Facts.DiskBytes)}"),
+            new("MEMORY", (node, _) => $"{ByteSizeFormatter.Format(node.Usage.MemoryUsedBytes)} / {ByteSizeFormatter.Format(node.Facts.MemoryBytes)}"),
+            new("MEMORY %", (node, _) => FormatShare(node.Usage.MemoryUsedBytes, node.Facts.MemoryBytes)),
+            new("MEMORY RESERVED", (node, _) => ByteSizeFormatter.Format(node.Held.MemoryBytes)),
+            new("DISK", (node, _) => $"{ByteSizeFormatter.Format(node.Usage.DiskUsedBytes)} / {ByteSizeFormatter.Format(node.Facts.DiskBytes)}"),
             new("LOAD", (node, _) => $"{node.Usage.LoadOneMinute:0.00}"),
             new("TASKS", (node, _) => $"{node.Tasks}"),
-            new("NET IO", (node, _) => node.Usage.Io is { } io ? ResourceUsageCellFormatter.Of(io.ReceivedBytesPerSecond, io.SentBytesPerSecond) : "-"),
-            new("DISK IO", (node, _) => node.Usage.Io is { } io ? ResourceUsageCellFormatter.Of(io.ReadBytesPerSecond, io.WrittenBytesPerSecond) : "-"),
-            new("CPU LAST HOUR", (node, _) => Sparkline.Text(node.CpuLastHour, Math.Max(1, node.Facts.Cpus))),
+            new("NET IO", (node, _) => node.Usage.Io is { } io ? ResourceUsageCellFormatter.FormatRates(io.ReceivedBytesPerSecond, io.SentBytesPerSecond) : "-"),
+            new("DISK IO", (node, _) => node.Usage.Io is { } io ? ResourceUsageCellFormatter.FormatRates(io.ReadBytesPerSecond, io.WrittenBytesPerSecond) : "-"),
+            new("CPU LAST HOUR", (node, _) => Sparkline.Render(node.CpuLastHour, Math.Max(1, node.Facts.Cpus))),
         ],
     };
 
-    private static string Share(long used, long all) => all == 0 ? "-" : $"{(double)used / all:0%}";
+    private static string FormatShare(long used, long all) => all == 0 ? "-" : $"{(double)used / all:0%}";
 }

@@ -12,7 +12,7 @@ internal static partial class NodeOptionParser
         var whole = text.Contains("://", StringComparison.Ordinal) ? text : $"https://{text}";
         return Uri.TryCreate(whole, UriKind.Absolute, out var address) && address.Scheme == Uri.UriSchemeHttps && address.AbsolutePath == "/"
             ? address
-            : throw CliException.Usage($"{option} '{text}' is not a valid manager address.", "Use an address such as https://192.0.2.1:4000. 'gantry node token create' prints the correct one.");
+            : throw CliException.CreateUsageError($"{option} '{text}' is not a valid manager address.", "Use an address such as https://192.0.2.1:4000. 'gantry node token create' prints the correct one.");
     }
 
     /// <exception cref="CliException">Not a valid node name.</exception>

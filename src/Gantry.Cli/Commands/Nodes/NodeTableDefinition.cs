@@ -12,20 +12,20 @@ internal static class NodeTableDefinition
         node => node.Id.ToString(),
         node => node.Name,
         [
-            new("ID", (node, cell) => cell.Id(node.Id.ToString()) + (node.IsCurrent ? " *" : "")),
+            new("ID", (node, cell) => cell.FormatId(node.Id.ToString()) + (node.IsCurrent ? " *" : "")),
             new("NAME", (node, _) => node.Name),
-            new("STATUS", (node, _) => Status(node)),
+            new("STATUS", (node, _) => FormatStatus(node)),
             new("AVAILABILITY", (node, _) => $"{node.Availability}"),
             new("ROLE", (node, _) => node.IsManager ? "manager" : "worker"),
             new("TASKS", (node, _) => $"{node.Tasks}"),
             new("CPU", (node, _) => $"{node.Usage.CpuShare:0%} of {node.Facts.Cpus}"),
-            new("MEMORY", (node, _) => $"{ByteSizeFormatter.Text(node.Usage.MemoryUsedBytes)} / {ByteSizeFormatter.Text(node.Facts.MemoryBytes)}"),
+            new("MEMORY", (node, _) => $"{ByteSizeFormatter.Format(node.Usage.MemoryUsedBytes)} / {ByteSizeFormatter.Format(node.Facts.MemoryBytes)}"),
             new("ENGINE", (node, _) => node.Facts.EngineVersion),
-            new("PROBLEM", (node, cell) => cell.Cut(node.Problem ?? "", 60)),
+            new("PROBLEM", (node, cell) => cell.Truncate(node.Problem ?? "", 60)),
             new("ADDRESS", (node, _) => node.Address, IsWide: true),
             new("PLATFORM", (node, _) => $"{node.Facts.Os}/{node.Facts.Architecture}", IsWide: true),
-            new("RESERVED", (node, _) => $"{node.Held.CpuNanos / 1e9:0.##} cpu, {ByteSizeFormatter.Text(node.Held.MemoryBytes)}", IsWide: true),
-            new("LABELS", (node, _) => string.Join(",", LabelFormatter.Of(node.Labels)), IsWide: true),
+            new("RESERVED", (node, _) => $"{node.Held.CpuNanos / 1e9:0.##} cpu, {ByteSizeFormatter.Format(node.Held.MemoryBytes)}", IsWide: true),
+            new("LABELS", (node, _) => string.Join(",", LabelFormatter.Format(node.Labels)), IsWide: true),
         ],
         new Dictionary<string, FilterKeyDefinition<NodeItem>>
         {
@@ -33,18 +33,18 @@ internal static class NodeTableDefinition
             ["name"] = new(node => [node.Name], FilterMatchMode.Part),
             ["role"] = new(node => [node.IsManager ? "manager" : "worker"]),
             ["availability"] = new(node => [$"{node.Availability}"]),
-            ["state"] = new(node => [StateText(node.State)]),
-            ["label"] = new(node => LabelFormatter.Filtered(node.Labels)),
+            ["state"] = new(node => [FormatState(node.State)]),
+            ["label"] = new(node => LabelFormatter.GetFilterValues(node.Labels)),
         });
 
     // As docker writes it, and like the next column.
-    public static string Status(NodeItem node)
+    public static string FormatStatus(NodeItem node)
     {
-        var text = StateText(node.State);
+        var text = FormatState(node.State);
         return char.ToUpperInvariant(text[0]) + text[1..];
     }
 
-    private static string StateText(NodeState state) => state switch
+    private static string FormatState(NodeState state) => state switch
     {
         NodeState.Ready => "ready",
         NodeState.EngineDown => "engine down",

@@ -7,9 +7,9 @@ namespace Gantry.Cli.Commands.Nodes;
 internal static class NodeTopCommand
 {
     public static Command Create(SharedArguments parts) =>
-        new Command("top", "Show the resource usage and reservations of nodes").Shows(parts, canWatch: true)
-            .Does(parts, (session, ct) => session.ListAsync(
-                ApiPathBuilder.Of("nodes"),
-                static () => NodeCommands.Listing() with { Shape = NodeLoadTableDefinition.Create() },
+        new Command("top", "Show the resource usage and reservations of nodes").WithListOptions(parts, canWatch: true)
+            .WithAction(parts, (session, ct) => session.ListAsync(
+                ApiPathBuilder.Build("nodes"),
+                static () => NodeCommands.DefineList() with { Shape = NodeLoadTableDefinition.Create() },
                 ct));
 }

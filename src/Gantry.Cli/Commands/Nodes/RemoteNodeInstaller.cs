@@ -27,32 +27,32 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
     public async Task<int> RunAsync(CancellationToken ct)
     {
         // First, so that nothing is changed on the machine if the cluster does not respond.
-        var nodes = await NodesAsync(ct);
+        var nodes = await FetchNodesAsync(ct);
         var machine = RemoteMachine.Parse(await shell.RunAsync(RemoteScript.Inspect, [], null, throughSudo: false, Short, "Check that its login shell is a POSIX shell.", ct));
-        Refuse(machine, nodes);
+        ValidateMachine(machine, nodes);
         PrintStep("look", $"{machine.System}, {machine.Architecture}, {(machine.EngineVersion.Length > 0 ? $"engine {machine.EngineVersion}" : "no engine")}");
 
-        await EngineAsync(machine, ct);
-        await BinaryAsync(machine, ct);
+        await EnsureEngineAsync(machine, ct);
+        await EnsureBinaryAsync(machine, ct);
         if (session.IsDryRun)
         {
             PrintStep("start", $"would start gantry worker {(machine.HasSystemd ? "with systemd" : "without systemd")} and join the cluster with a new token");
             return ExitCode.Ok;
         }
 
-        var node = await ReadyAsync(await JoinAsync(machine, ct), ct);
+        var node = await WaitUntilReadyAsync(await JoinAsync(machine, ct), ct);
         if (request.Labels.Count > 0)
             node = await NodeCommands.UpdateAsync(session, node.Id.ToString(), new NodeUpdateRequest(LabelAdd: request.Labels), ct);
-        PrintStep("ready", $"{node.Name} ({node.Id}) at {node.Address}{(node.Labels.Count > 0 ? $", with {string.Join(", ", LabelFormatter.Of(node.Labels))}" : "")}");
+        PrintStep("ready", $"{node.Name} ({node.Id}) at {node.Address}{(node.Labels.Count > 0 ? $", with {string.Join(", ", LabelFormatter.Format(node.Labels))}" : "")}");
         if (session.IsQuiet)
-            session.Printer.Line(node.Id.ToString());
+            session.Printer.WriteLine(node.Id.ToString());
         return ExitCode.Ok;
     }
 
-    private async Task<IReadOnlyList<NodeItem>> NodesAsync(CancellationToken ct) =>
-        (await session.Api.GetAsync(ApiPathBuilder.Of("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)).Items;
+    private async Task<IReadOnlyList<NodeItem>> FetchNodesAsync(CancellationToken ct) =>
+        (await session.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)).Items;
 
-    private void Refuse(RemoteMachine machine, IReadOnlyList<NodeItem> nodes)
+    private void ValidateMachine(RemoteMachine machine, IReadOnlyList<NodeItem> nodes)
     {
         var where = shell.Target;
         if (machine.Os != "Linux")
@@ -81,7 +81,7 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
             throw new CliException(ExitCode.Error, $"{where} has architecture {machine.Architecture}, but this gantry binary is for {ours}.", $"Pass a binary for {machine.Architecture} with --binary FILE.");
     }
 
-    private async Task EngineAsync(RemoteMachine machine, CancellationToken ct)
+    private async Task EnsureEngineAsync(RemoteMachine machine, CancellationToken ct)
     {
         if (machine.IsReadyForTasks)
         {
@@ -106,7 +106,7 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
         PrintStep("docker", $"{version.Split('\n')[^1]}, installed and started");
     }
 
-    private async Task BinaryAsync(RemoteMachine machine, CancellationToken ct)
+    private async Task EnsureBinaryAsync(RemoteMachine machine, CancellationToken ct)
     {
         var binary = request.Binary;
         if (machine.BinaryHash == binary.Hash)
@@ -117,25 +117,25 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
 
         if (session.IsDryRun)
         {
-            PrintStep("binary", $"would copy {ByteSizeFormatter.Text(binary.Bytes)} to /usr/local/bin/gantry");
+            PrintStep("binary", $"would copy {ByteSizeFormatter.Format(binary.Bytes)} to /usr/local/bin/gantry");
             return;
         }
 
         await using var file = File.OpenRead(binary.Path);
         await shell.RunAsync(
             RemoteScript.PutBinary, [binary.Hash], file, machine.ThroughSudo, CopyWithin, $"Check that the disk of /usr/local/bin has free space and that the binary is for {machine.Architecture}. {Again}", ct);
-        PrintStep("binary", $"/usr/local/bin/gantry, {ByteSizeFormatter.Text(binary.Bytes)} copied");
+        PrintStep("binary", $"/usr/local/bin/gantry, {ByteSizeFormatter.Format(binary.Bytes)} copied");
     }
 
     private async Task<NodeId> JoinAsync(RemoteMachine machine, CancellationToken ct)
     {
         var made = await session.Api.CallAsync(
-            ApiRequest.Post(ApiPathBuilder.Of("join-tokens"), new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds), ApiJsonContext.Default.CreateJoinTokenRequest), ApiJsonContext.Default.NewJoinToken, ct);
+            ApiRequest.Post(ApiPathBuilder.Build("join-tokens"), new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds), ApiJsonContext.Default.CreateJoinTokenRequest), ApiJsonContext.Default.NewJoinToken, ct);
         var manager = request.Join ?? made.Managers[0];
         try
         {
             var script = machine.HasSystemd ? RemoteScript.StartWithSystemd : RemoteScript.StartWithoutSystemd;
-            using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{made.Text}\n{(machine.HasSystemd ? RemoteScript.Text("gantry-worker.service") : "")}"));
+            using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{made.Text}\n{(machine.HasSystemd ? RemoteScript.ReadResource("gantry-worker.service") : "")}"));
             await shell.RunAsync(script, [manager, request.Name ?? ""], input, machine.ThroughSudo, Short, Again, ct);
             PrintStep("start", machine.HasSystemd
                 ? "gantry-worker.service, enabled at boot"
@@ -159,20 +159,20 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5), session.Time);
         try
         {
-            await session.Api.SendAsync(ApiRequest.Delete(ApiPathBuilder.Of("join-tokens", token.ToString())), patience.Token);
+            await session.Api.SendAsync(ApiRequest.Delete(ApiPathBuilder.Build("join-tokens", token.ToString())), patience.Token);
         }
         catch (Exception e) when (e is CliException or OperationCanceledException)
         {
-            session.Printer.Warning($"The join token {token} could not be revoked; it expires in ten minutes.");
+            session.Printer.WriteWarning($"The join token {token} could not be revoked; it expires in ten minutes.");
         }
     }
 
-    private async Task<NodeItem> ReadyAsync(NodeId id, CancellationToken ct)
+    private async Task<NodeItem> WaitUntilReadyAsync(NodeId id, CancellationToken ct)
     {
         var start = session.Time.GetTimestamp();
         while (true)
         {
-            var node = (await NodesAsync(ct)).FirstOrDefault(n => n.Id == id);
+            var node = (await FetchNodesAsync(ct)).FirstOrDefault(n => n.Id == id);
             if (node is { State: NodeState.Ready })
                 return node;
             if (session.Time.GetElapsedTime(start) > ReadyWithin)
@@ -190,7 +190,7 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
     {
         if (session.IsQuiet)
             return;
-        session.Printer.Line($"{step,-8}{TerminalTextSanitizer.Of(text)}");
+        session.Printer.WriteLine($"{step,-8}{TerminalTextSanitizer.Sanitize(text)}");
         session.Printer.Flush();
     }
 }

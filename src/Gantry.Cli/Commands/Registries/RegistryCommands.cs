@@ -17,22 +17,22 @@ internal static class RegistryCommands
         var username = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
         var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read the password from standard input" };
         return new Command("login", "Log in to a registry and store the login, encrypted, for the whole cluster").With(host, username, passwordStdin, parts.Common.DryRun)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var name = session.Get(username) ?? await MissingArgumentPrompt.TextAsync(session, "Username: ", "--username NAME", ct);
+                var name = session.Get(username) ?? await MissingArgumentPrompt.ReadTextAsync(session, "Username: ", "--username NAME", ct);
                 var password = session.Get(passwordStdin)
                     ? await session.Printer.ReadLineAsync(ct)
-                    : await MissingArgumentPrompt.SecretAsync(session, "Password: ", "--password-stdin", ct);
+                    : await MissingArgumentPrompt.ReadSecretAsync(session, "Password: ", "--password-stdin", ct);
                 if (string.IsNullOrEmpty(password))
-                    throw CliException.Usage("The password is empty.");
+                    throw CliException.CreateUsageError("The password is empty.");
                 var item = await session.Api.CallAsync(
                     ApiRequest.Put(
-                        session.ChangePath("registries", session.Get(host)),
+                        session.BuildChangePath("registries", session.Get(host)),
                         new RegistryLoginRequest(name, password),
                         ApiJsonContext.Default.RegistryLoginRequest),
                     ApiJsonContext.Default.RegistryItem,
                     ct);
-                session.Printer.Line(session.IsDryRun
+                session.Printer.WriteLine(session.IsDryRun
                     ? $"Would log in to {item.Host} as {item.Username}; the login was not checked."
                     : $"Logged in to {item.Host} as {item.Username}.");
                 return ExitCode.Ok;
@@ -41,17 +41,17 @@ internal static class RegistryCommands
 
     private static Command CreateLs(SharedArguments parts)
     {
-        return SharedArguments.List("List the registries for which a login is stored").Shows(parts, canWatch: true, canTruncate: false).Does(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.Of("registries"),
+        return SharedArguments.CreateListCommand("List the registries for which a login is stored").WithListOptions(parts, canWatch: true, canTruncate: false).WithAction(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.Build("registries"),
             static () => new ListCommandDefinition<RegistryItem>(RegistryTableDefinition.Create(), ApiJsonContext.Default.ListResponseRegistryItem, ApiJsonContext.Default.WatchEventRegistryItem),
             ct));
     }
 
     private static Command CreateRm(SharedArguments parts)
     {
-        var hosts = SharedArguments.Several(parts.Registry());
+        var hosts = SharedArguments.ToVariadic(parts.CreateRegistryArgument());
         var command = new Command("rm", "Remove the stored logins for one or more registries").With(hosts, parts.Common.DryRun);
         command.Aliases.Add("logout");
-        return command.Does(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "registries", session.Get(hosts), host => $"Would remove the login for {host}.", ct));
+        return command.WithAction(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "registries", session.Get(hosts), host => $"Would remove the login for {host}.", ct));
     }
 }

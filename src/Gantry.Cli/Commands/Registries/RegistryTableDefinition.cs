@@ -13,7 +13,7 @@ internal static class RegistryTableDefinition
         [
             new("HOST", (registry, _) => registry.Host),
             new("USERNAME", (registry, _) => registry.Username),
-            new("UPDATED", (registry, cell) => AgeFormatter.Ago(cell.Now, registry.UpdatedAt)),
+            new("UPDATED", (registry, cell) => AgeFormatter.FormatAgo(cell.Now, registry.UpdatedAt)),
         ],
         new Dictionary<string, FilterKeyDefinition<RegistryItem>> { ["host"] = new(registry => [registry.Host]) });
 }

@@ -13,14 +13,14 @@ internal static class UnlockCommand
         var stdin = new Option<bool>("--passphrase-stdin") { Description = "Read the passphrase from standard input" };
         var remove = new Option<bool>("--remove-passphrase") { Description = "Also remove the passphrase, so that the server can start without it" };
         return new Command("unlock", "Unlock the secrets after the server was started without their passphrase").With(stdin, remove, parts.Common.DryRun)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
                 var passphrase = session.Get(stdin)
                     ? await session.Printer.ReadLineAsync(ct) ?? ""
-                    : await MissingArgumentPrompt.SecretAsync(session, "Passphrase: ", "--passphrase-stdin", ct);
+                    : await MissingArgumentPrompt.ReadSecretAsync(session, "Passphrase: ", "--passphrase-stdin", ct);
                 var state = await session.Api.CallAsync(
-                    ApiRequest.Post(session.ChangePath("unlock"), new UnlockSecretsRequest(passphrase, session.Get(remove)), ApiJsonContext.Default.UnlockSecretsRequest), ApiJsonContext.Default.SecretsLockStatus, ct);
-                session.Printer.Line(session.IsDryRun
+                    ApiRequest.Post(session.BuildChangePath("unlock"), new UnlockSecretsRequest(passphrase, session.Get(remove)), ApiJsonContext.Default.UnlockSecretsRequest), ApiJsonContext.Default.SecretsLockStatus, ct);
+                session.Printer.WriteLine(session.IsDryRun
                     ? "The passphrase is correct."
                     : state.HasPassphrase ? "The secrets are unlocked until the server restarts." : "The secrets are unlocked, and not protected by a passphrase.");
                 return ExitCode.Ok;

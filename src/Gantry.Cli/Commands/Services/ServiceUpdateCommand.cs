@@ -13,7 +13,7 @@ internal static class ServiceUpdateCommand
 {
     public static Command Create(SharedArguments parts)
     {
-        var service = parts.Service();
+        var service = parts.CreateServiceArgument();
         var image = new Option<string?>("--image") { Description = "Image to run", HelpName = "IMAGE" };
         var replicas = new Option<int?>("--replicas") { Description = "Number of replicas", HelpName = "N" };
         var envAdd = new Option<string[]>("--env-add") { Description = "Set an environment variable. With only NAME, the value is taken from this shell", HelpName = "NAME=VALUE" };
@@ -24,24 +24,24 @@ internal static class ServiceUpdateCommand
             Description = "Send this machine's registry login for the image to the cluster. With --image, it is always sent",
         };
         return new Command("update", "Change the image, environment or number of replicas of a service. The next deploy resets them to the values in the compose file")
-            .With(service, image, replicas, envAdd, envRemove, force, withAuth).Changes(parts)
-            .Does(parts, async (session, ct) =>
+            .With(service, image, replicas, envAdd, envRemove, force, withAuth).WithChangeOptions(parts)
+            .WithAction(parts, async (session, ct) =>
             {
                 var request = new ServiceUpdateRequest(
                     session.Get(image),
                     session.Get(replicas),
-                    EnvironmentOf(session, session.All(envAdd)),
-                    session.All(envRemove) is { Count: > 0 } removed ? removed : null,
+                    ParseEnvironment(session, session.GetAll(envAdd)),
+                    session.GetAll(envRemove) is { Count: > 0 } removed ? removed : null,
                     session.Get(force));
                 if (request == new ServiceUpdateRequest() && !session.Get(withAuth))
-                    throw CliException.Usage("No changes given.", "Use --image, --replicas, --env-add, --env-rm, --force or --with-registry-auth.");
+                    throw CliException.CreateUsageError("No changes given.", "Use --image, --replicas, --env-add, --env-rm, --force or --with-registry-auth.");
                 if (request.Replicas < 0)
-                    throw CliException.Usage($"--replicas {request.Replicas}: must be 0 or more.");
+                    throw CliException.CreateUsageError($"--replicas {request.Replicas}: must be 0 or more.");
                 new ChangeSubmitter(session).CheckOptions();
-                request = request with { RegistryLogins = await LoginsAsync(session, session.Get(service), request.Image, session.Get(withAuth), ct) };
+                request = request with { RegistryLogins = await ReadLoginsAsync(session, session.Get(service), request.Image, session.Get(withAuth), ct) };
                 return await new ChangeSubmitter(session).RunAsync(
                     dryRun => ApiRequest.Post(
-                        ApiPathBuilder.With(ApiPathBuilder.Of("services", session.Get(service), "update"), ("dryRun", dryRun)),
+                        ApiPathBuilder.With(ApiPathBuilder.Build("services", session.Get(service), "update"), ("dryRun", dryRun)),
                         request,
                         ApiJsonContext.Default.ServiceUpdateRequest),
                     ct);
@@ -49,22 +49,22 @@ internal static class ServiceUpdateCommand
     }
 
     /// <returns>Null if there are no logins to send.</returns>
-    private static async Task<IReadOnlyList<RegistryLogin>?> LoginsAsync(
+    private static async Task<IReadOnlyList<RegistryLogin>?> ReadLoginsAsync(
         CommandContext session, string service, string? image, bool isAskedFor, CancellationToken ct)
     {
         if (image is null && !isAskedFor)
             return null;
-        image ??= (await session.Api.GetAsync(ApiPathBuilder.Of("services", service), ApiJsonContext.Default.ServiceItem, ct)).Image;
-        var host = ImageReferenceParser.HostOf(image);
-        var logins = await new DockerLoginReader(session.Environment).ForAsync([host], ct);
+        image ??= (await session.Api.GetAsync(ApiPathBuilder.Build("services", service), ApiJsonContext.Default.ServiceItem, ct)).Image;
+        var host = ImageReferenceParser.GetRegistryHost(image);
+        var logins = await new DockerLoginReader(session.Environment).ReadLoginsAsync([host], ct);
         if (logins.Count > 0)
             return logins;
         if (isAskedFor)
-            session.Printer.Warning($"Docker has no login for {host} on this machine, so no login was sent. Log in with docker login {host}, or for the whole cluster with gantry registry login {host}.");
+            session.Printer.WriteWarning($"Docker has no login for {host} on this machine, so no login was sent. Log in with docker login {host}, or for the whole cluster with gantry registry login {host}.");
         return null;
     }
 
-    private static Dictionary<string, string>? EnvironmentOf(CommandContext session, IReadOnlyList<string> pairs)
+    private static Dictionary<string, string>? ParseEnvironment(CommandContext session, IReadOnlyList<string> pairs)
     {
         if (pairs.Count == 0)
             return null;

@@ -10,11 +10,11 @@ internal static class ComposeConfigCommand
 {
     public static Command Create(SharedArguments parts)
     {
-        var stack = SharedArguments.Optional(parts.Stack(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
         var files = new StackFileOptions();
         var options = new ComposeConfigOptions();
         var command = new Command("config", "Print the merged compose files with all variables resolved. Works without a server");
         return options.AddTo(files.AddTo(command)).With(stack, parts.Common.Silent)
-            .Does(parts, (session, ct) => new ComposeConfigPrinter(session, options).RunAsync(new OfflineComposeReader(session, files, session.Get(stack)), ct));
+            .WithAction(parts, (session, ct) => new ComposeConfigPrinter(session, options).RunAsync(new OfflineComposeReader(session, files, session.Get(stack)), ct));
     }
 }

@@ -40,22 +40,22 @@ internal sealed class ComposeConfigOptions
     };
 
     public Command AddTo(Command command) =>
-        command.With(Services, Images, Volumes, Networks, Profiles, Environment, Hash, NoInterpolate, Format, Output).With(Refused());
+        command.With(Services, Images, Volumes, Networks, Profiles, Environment, Hash, NoInterpolate, Format, Output).With(CreateUnsupportedOptions());
 
     // Options of docker that we reject with an alternative, instead of as unknown options.
-    private static Option[] Refused() =>
+    private static Option[] CreateUnsupportedOptions() =>
     [
-        Refusal("--no-normalize", "the output always includes default values; use --no-interpolate to print the merged files as written."),
-        Refusal("--no-path-resolution", "host paths are always made absolute; use --no-interpolate to keep them as written."),
-        Refusal("--no-consistency", "the compose files are always validated; use --no-interpolate to print the merged files without validation."),
-        Refusal("--no-env-resolution", "env files are always read; use --no-interpolate to keep env_file as written."),
-        Refusal("--resolve-image-digests", "this command does not contact registries; use gantry plan to see the digests that would be deployed."),
-        Refusal("--lock-image-digests", "this command does not contact registries; use gantry plan to see the digests that would be deployed."),
-        Refusal("--variables", "use --environment to print the variables used for interpolation."),
-        Refusal("--models", "Gantry does not run models."),
+        CreateUnsupportedOption("--no-normalize", "the output always includes default values; use --no-interpolate to print the merged files as written."),
+        CreateUnsupportedOption("--no-path-resolution", "host paths are always made absolute; use --no-interpolate to keep them as written."),
+        CreateUnsupportedOption("--no-consistency", "the compose files are always validated; use --no-interpolate to print the merged files without validation."),
+        CreateUnsupportedOption("--no-env-resolution", "env files are always read; use --no-interpolate to keep env_file as written."),
+        CreateUnsupportedOption("--resolve-image-digests", "this command does not contact registries; use gantry plan to see the digests that would be deployed."),
+        CreateUnsupportedOption("--lock-image-digests", "this command does not contact registries; use gantry plan to see the digests that would be deployed."),
+        CreateUnsupportedOption("--variables", "use --environment to print the variables used for interpolation."),
+        CreateUnsupportedOption("--models", "Gantry does not run models."),
     ];
 
-    private static Option<bool> Refusal(string name, string why)
+    private static Option<bool> CreateUnsupportedOption(string name, string why)
     {
         var option = new Option<bool>(name) { Hidden = true, Arity = ArgumentArity.Zero };
         option.Validators.Add(result =>

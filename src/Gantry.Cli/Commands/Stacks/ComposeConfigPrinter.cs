@@ -15,31 +15,31 @@ internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfig
 
     public async Task<int> RunAsync(OfflineComposeReader reading, CancellationToken ct)
     {
-        session.RefuseSilentOutput(options.Output);
-        session.RefuseSilentOutput(options.Format);
-        var format = Form();
+        session.RejectQuietWithOutput(options.Output);
+        session.RejectQuietWithOutput(options.Format);
+        var format = GetOutputFormat();
         CheckOnePart();
 
         var gathered = await reading.GatherAsync(ct);
-        var text = session.Get(options.NoInterpolate) ? Model(gathered, interpolates: false).Write(format) : Resolved(reading, gathered, format);
+        var text = session.Get(options.NoInterpolate) ? ReadProject(gathered, interpolates: false).Write(format) : FormatResolved(reading, gathered, format);
         if (session.Get(session.Common.Silent))
             return ExitCode.Ok;
         if (IsFile(_output))
             await WriteAsync(_output!, text, ct);
         else
-            session.Printer.Raw(text);
+            session.Printer.WriteRaw(text);
         return ExitCode.Ok;
     }
 
     private static bool IsFile(string? output) => output is not null && output.AsSpan().ContainsAny('.', '/');
 
-    private ComposeOutputFormat Form()
+    private ComposeOutputFormat GetOutputFormat()
     {
         var form = session.Get(options.Format);
         if (_output is not null && !IsFile(_output))
         {
             if (form is not null && form != _output)
-                throw CliException.Usage($"-o {_output} and --format {form} are different formats.", "Use one of them.");
+                throw CliException.CreateUsageError($"-o {_output} and --format {form} are different formats.", "Use one of them.");
             form = _output;
         }
 
@@ -47,7 +47,7 @@ internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfig
         {
             null or "yaml" => ComposeOutputFormat.Yaml,
             "json" => ComposeOutputFormat.Json,
-            _ => throw CliException.Usage($"{form}: the configuration can be printed as yaml or json.", $"-o takes a format or a file. To write to a file named '{form}', use -o ./{form}."),
+            _ => throw CliException.CreateUsageError($"{form}: the configuration can be printed as yaml or json.", $"-o takes a format or a file. To write to a file named '{form}', use -o ./{form}."),
         };
     }
 
@@ -56,39 +56,39 @@ internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfig
         Option[] parts = [options.Services, options.Images, options.Volumes, options.Networks, options.Profiles, options.Environment, options.Hash, options.NoInterpolate];
         var given = parts.Where(session.IsGiven).Select(o => o.Name).ToList();
         if (given.Count > 1)
-            throw CliException.Usage($"{string.Join(" and ", given)} cannot be used together.", "Use one of them.");
+            throw CliException.CreateUsageError($"{string.Join(" and ", given)} cannot be used together.", "Use one of them.");
     }
 
-    private string Resolved(OfflineComposeReader reading, GatheredComposeBundle gathered, ComposeOutputFormat format)
+    private string FormatResolved(OfflineComposeReader reading, GatheredComposeBundle gathered, ComposeOutputFormat format)
     {
-        var stack = reading.Accepted(gathered).Stack;
+        var stack = reading.GetValidStack(gathered).Stack;
         if (session.Get(options.Services))
-            return Lines(stack.Services.Select(s => s.Name));
+            return JoinSortedLines(stack.Services.Select(s => s.Name));
         if (session.Get(options.Images))
-            return Lines(stack.Services.SelectMany(s => s.Container.GetImages()).Distinct());
+            return JoinSortedLines(stack.Services.SelectMany(s => s.Container.GetImages()).Distinct());
         if (session.Get(options.Networks))
-            return Lines(ComposeFileWriter.Networks(stack));
+            return JoinSortedLines(ComposeFileWriter.GetNetworkKeys(stack));
         if (session.Get(options.Volumes))
-            return Lines(ComposeFileWriter.Volumes(stack));
+            return JoinSortedLines(ComposeFileWriter.GetVolumeKeys(stack));
         if (session.Get(options.Profiles))
-            return Lines(Model(gathered, interpolates: true).Profiles);
+            return JoinSortedLines(ReadProject(gathered, interpolates: true).Profiles);
         if (session.Get(options.Environment))
-            return Lines(gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}"));
-        return session.Get(options.Hash) is { } services ? Hashes(stack, services) : ComposeFileWriter.Write(stack, format);
+            return JoinSortedLines(gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}"));
+        return session.Get(options.Hash) is { } services ? FormatHashes(stack, services) : ComposeFileWriter.Write(stack, format);
     }
 
-    private static MergedComposeProject Model(GatheredComposeBundle gathered, bool interpolates) =>
-        MergedComposeProject.Read(gathered.StackName, gathered.Bundle, interpolates, out var problems) ?? throw ComposeProblemReporter.Of(problems, gathered.Bundle);
+    private static MergedComposeProject ReadProject(GatheredComposeBundle gathered, bool interpolates) =>
+        MergedComposeProject.Read(gathered.StackName, gathered.Bundle, interpolates, out var problems) ?? throw ComposeProblemReporter.ToException(problems, gathered.Bundle);
 
-    private static string Hashes(StackSpec stack, string services)
+    private static string FormatHashes(StackSpec stack, string services)
     {
         var names = services == "*" ? [.. stack.Services.Select(s => s.Name)] : services.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return Lines(names.Select(n => stack.Services.FirstOrDefault(s => s.Name == n) is { } service
-            ? $"{n} {CanonicalJson.HashOf(service)}"
+        return JoinSortedLines(names.Select(n => stack.Services.FirstOrDefault(s => s.Name == n) is { } service
+            ? $"{n} {CanonicalJson.ComputeHash(service)}"
             : throw new CliException(ExitCode.NotFound, $"Service '{n}' not found in the compose files.", $"Services: {string.Join(", ", stack.Services.Select(s => s.Name))}.")));
     }
 
-    private static string Lines(IEnumerable<string> lines) => string.Concat(lines.Order(StringComparer.Ordinal).Select(l => TerminalTextSanitizer.Of(l) + "\n"));
+    private static string JoinSortedLines(IEnumerable<string> lines) => string.Concat(lines.Order(StringComparer.Ordinal).Select(l => TerminalTextSanitizer.Sanitize(l) + "\n"));
 
     private async Task WriteAsync(string file, string text, CancellationToken ct)
     {

@@ -22,7 +22,7 @@ internal static class DeployCommand
 
     private static Command Create(SharedArguments parts, string name, bool isDocker)
     {
-        var stack = SharedArguments.Optional(parts.Stack(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
         var files = new StackFileOptions();
         var prune = new Option<bool>("--prune")
         {
@@ -39,17 +39,17 @@ internal static class DeployCommand
             Description = "Deploy even if a service then starts without the data that it has in an anonymous volume",
         };
         var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
-        files.AddTo(command).With(stack, prune, strict, resolve, build, message, planOnly, allowEmpty, parts.Common.Yes).Changes(parts);
+        files.AddTo(command).With(stack, prune, strict, resolve, build, message, planOnly, allowEmpty, parts.Common.Yes).WithChangeOptions(parts);
         if (isDocker)
         {
             var withAuth = new Option<bool>("--with-registry-auth") { Description = "Ignored, because registry logins are always sent. Exists for compatibility with docker" };
             command.Add(withAuth);
         }
 
-        return command.Does(parts, (session, ct) =>
+        return command.WithAction(parts, (session, ct) =>
         {
             var request = new DeployRequestBuilder(
-                session, files, session.Get(stack), session.Get(prune), session.Get(strict), ResolveImageOption.Of(session.Get(resolve)), session.Get(message), session.Get(build));
+                session, files, session.Get(stack), session.Get(prune), session.Get(strict), ResolveImageOption.Parse(session.Get(resolve)), session.Get(message), session.Get(build));
             return session.Get(planOnly) || session.IsDryRun
                 ? PlanCommand.RunAsync(session, request, detailedExitCode: false, ct)
                 : RunAsync(session, request, session.Get(allowEmpty), ct);
@@ -61,7 +61,7 @@ internal static class DeployCommand
         new ChangeSubmitter(session).CheckOptions();
         var (stack, request) = await intent.GatherAsync(isDryRun: false, ct);
         request = request with { AllowEmptyVolumes = allowsEmptyVolumes };
-        var path = ApiPathBuilder.Of("stacks", stack);
+        var path = ApiPathBuilder.Build("stacks", stack);
         List<(string, string)> headers = [("Idempotency-Key", RandomNumberGenerator.GetHexString(32, lowercase: true))];
         if (!session.Get(session.Common.Yes))
         {
@@ -76,7 +76,7 @@ internal static class DeployCommand
                 preview = await session.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
             }
 
-            if (!await AgreesAsync(session, preview, ct))
+            if (!await ConfirmAsync(session, preview, ct))
                 return ExitCode.Error;
 
             // Apply exactly the plan that was confirmed: another deploy in between causes a conflict.
@@ -86,7 +86,7 @@ internal static class DeployCommand
         return await new ChangeSubmitter(session).DeployAsync(ApiRequest.Put(path, request, ApiJsonContext.Default.DeployRequest) with { Headers = headers }, ct);
     }
 
-    private static async Task<bool> AgreesAsync(CommandContext session, StackChangeResponse preview, CancellationToken ct)
+    private static async Task<bool> ConfirmAsync(CommandContext session, StackChangeResponse preview, CancellationToken ct)
     {
         var plan = preview.Plan;
         var removed = plan.Services.Where(s => s.Kind == PlannedChangeType.Remove).Select(s => s.Service)
@@ -97,12 +97,12 @@ internal static class DeployCommand
         {
             return removed.Count == 0
                 ? true
-                : throw CliException.Usage(
+                : throw CliException.CreateUsageError(
                     $"This deploy removes {string.Join(", ", removed)}. Cannot ask for confirmation without a terminal.",
                     "Confirm with --yes, or keep the services with --prune=false.");
         }
 
         var replaces = plan.Services.Any(s => s.Kind == PlannedChangeType.Replace);
-        return (removed.Count == 0 && !replaces) || await ConfirmationPrompt.OfAsync(session, preview, $"Deploy {plan.Stack}?", ct);
+        return (removed.Count == 0 && !replaces) || await ConfirmationPrompt.ConfirmAsync(session, preview, $"Deploy {plan.Stack}?", ct);
     }
 }

@@ -20,9 +20,9 @@ internal sealed class DeployRequestBuilder(
     private readonly LocalImageUploader _images = new(session.Api);
 
     private ComposeFileOptions Source => new(
-        session.All(options.Files),
-        session.All(options.EnvFiles),
-        session.All(options.Profiles),
+        session.GetAll(options.Files),
+        session.GetAll(options.EnvFiles),
+        session.GetAll(options.Profiles),
         stack ?? session.Get(options.ProjectName),
         session.Get(options.ProjectDirectory),
         session.Get(options.AllowOutside));
@@ -30,7 +30,7 @@ internal sealed class DeployRequestBuilder(
     /// <param name="isDryRun">Images are not sent to the cluster.</param>
     public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)
     {
-        var gathered = Told(await new ComposeBundleGatherer(session.Environment).GatherWholeAsync(Source, ct));
+        var gathered = PrintNotes(await new ComposeBundleGatherer(session.Environment).GatherWholeAsync(Source, ct));
         if (builds && gathered is { Reading: ComposeReadResult.ValidStack(var stack, _), Bundle.ProjectDirectory: { } folder })
         {
             var images = await new ImageBuilder(session.Environment, session.IsQuiet).RunAsync(stack, folder, ct);
@@ -43,7 +43,7 @@ internal sealed class DeployRequestBuilder(
             gathered = gathered with { Bundle = await _images.AddToAsync(gathered.Bundle, [.. wanted], isDryRun, ct) };
         }
 
-        var name = gathered.StackName ?? throw ComposeProblemReporter.Of((ComposeReadResult.ValidationFailure)gathered.Reading, gathered.Bundle);
+        var name = gathered.StackName ?? throw ComposeProblemReporter.ToException((ComposeReadResult.ValidationFailure)gathered.Reading, gathered.Bundle);
         return (name, new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage));
     }
 
@@ -54,14 +54,14 @@ internal sealed class DeployRequestBuilder(
     public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct)
     {
         var gatherer = new ComposeBundleGatherer(session.Environment);
-        var gathered = Told(await gatherer.GatherAsync(Source, ct));
-        return gathered with { ContentProblems = gatherer.ContentProblems(Source, gathered) };
+        var gathered = PrintNotes(await gatherer.GatherAsync(Source, ct));
+        return gathered with { ContentProblems = gatherer.FindContentProblems(Source, gathered) };
     }
 
-    private GatheredComposeBundle Told(GatheredComposeBundle gathered)
+    private GatheredComposeBundle PrintNotes(GatheredComposeBundle gathered)
     {
         foreach (var note in gathered.Notes)
-            session.Printer.Note(TerminalTextSanitizer.Of(note));
+            session.Printer.WriteNote(TerminalTextSanitizer.Sanitize(note));
         return gathered;
     }
 

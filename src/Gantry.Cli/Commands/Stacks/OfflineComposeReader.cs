@@ -15,27 +15,27 @@ internal sealed class OfflineComposeReader(CommandContext session, StackFileOpti
         if (isJson)
             return PrintReport(gathered, isStrict);
         if (isStrict && gathered.Reading is ComposeReadResult.ValidStack read && read.Warnings.Any(w => w.Severity is ProblemSeverity.Warning))
-            throw ComposeProblemReporter.Of(read.Warnings, gathered.Bundle);
-        var accepted = Accepted(gathered);
-        var refusals = DeployRefusals(accepted.Stack, gathered);
+            throw ComposeProblemReporter.ToException(read.Warnings, gathered.Bundle);
+        var accepted = GetValidStack(gathered);
+        var refusals = FindDeployProblems(accepted.Stack, gathered);
         foreach (var refusal in refusals)
-            session.Printer.Note($"A deploy would be rejected: {TerminalTextSanitizer.Of(refusal)}");
+            session.Printer.WriteNote($"A deploy would be rejected: {TerminalTextSanitizer.Sanitize(refusal)}");
         if (!session.Get(session.Common.Silent))
-            session.Printer.Line($"Stack {accepted.Stack.Name}: {Count(accepted.Stack.Services.Count(s => !PreDeployJob.Matches(s)), "service")}, {Verdict(accepted, refusals.Count > 0)}.");
+            session.Printer.WriteLine($"Stack {accepted.Stack.Name}: {FormatCount(accepted.Stack.Services.Count(s => !PreDeployJob.Matches(s)), "service")}, {FormatVerdict(accepted, refusals.Count > 0)}.");
         return ExitCode.Ok;
     }
 
-    private static List<string> DeployRefusals(StackSpec? stack, GatheredComposeBundle gathered) =>
-        stack is null ? [] : [.. UnsupportedFeatureDetector.Problems(stack), .. gathered.ContentProblems];
+    private static List<string> FindDeployProblems(StackSpec? stack, GatheredComposeBundle gathered) =>
+        stack is null ? [] : [.. UnsupportedFeatureDetector.FindProblems(stack), .. gathered.ContentProblems];
 
-    private static string Verdict(ComposeReadResult.ValidStack accepted, bool isRefusedLater)
+    private static string FormatVerdict(ComposeReadResult.ValidStack accepted, bool isRefusedLater)
     {
         var warnings = accepted.Warnings.Count(w => w.Severity is ProblemSeverity.Warning);
-        var found = warnings == 0 ? "no problems found" : $"no errors, {Count(warnings, "warning")}";
+        var found = warnings == 0 ? "no problems found" : $"no errors, {FormatCount(warnings, "warning")}";
         return isRefusedLater ? $"{found}, but a deploy would be rejected" : found;
     }
 
-    private static string Count(int count, string thing) => $"{count} {thing}{(count == 1 ? "" : "s")}";
+    private static string FormatCount(int count, string thing) => $"{count} {thing}{(count == 1 ? "" : "s")}";
 
     private int PrintReport(GatheredComposeBundle gathered, bool isStrict)
     {
@@ -45,8 +45,8 @@ internal sealed class OfflineComposeReader(CommandContext session, StackFileOpti
             ComposeReadResult.ValidationFailure refused => (null, refused.Problems),
             _ => throw new InvalidOperationException($"Unexpected result of reading the compose files: {gathered.Reading.GetType().Name}."),
         };
-        var report = ComposeValidationReport.Of(gathered.StackName, stack, isStrict ? [.. found.Select(AsStrict)] : found, gathered.Bundle, DeployRefusals(stack, gathered));
-        session.Printer.Line(JsonFormatter.Of(report, CliJsonContext.Default.ComposeValidationReport));
+        var report = ComposeValidationReport.Create(gathered.StackName, stack, isStrict ? [.. found.Select(AsStrict)] : found, gathered.Bundle, FindDeployProblems(stack, gathered));
+        session.Printer.WriteLine(JsonFormatter.Format(report, CliJsonContext.Default.ComposeValidationReport));
         return report.Valid ? ExitCode.Ok : ExitCode.Validation;
     }
 
@@ -57,13 +57,13 @@ internal sealed class OfflineComposeReader(CommandContext session, StackFileOpti
 
     /// <summary>Returns the stack and prints its warnings.</summary>
     /// <exception cref="CliException">The files are invalid.</exception>
-    public ComposeReadResult.ValidStack Accepted(GatheredComposeBundle gathered)
+    public ComposeReadResult.ValidStack GetValidStack(GatheredComposeBundle gathered)
     {
         if (gathered.Reading is ComposeReadResult.ValidationFailure refused)
-            throw ComposeProblemReporter.Of(refused, gathered.Bundle);
+            throw ComposeProblemReporter.ToException(refused, gathered.Bundle);
         var accepted = (ComposeReadResult.ValidStack)gathered.Reading;
         foreach (var warning in accepted.Warnings)
-            session.Printer.Note(TerminalTextSanitizer.Of(warning.ToString()));
+            session.Printer.WriteNote(TerminalTextSanitizer.Sanitize(warning.ToString()));
         return accepted;
     }
 }

@@ -11,7 +11,7 @@ internal static class PlanCommand
 {
     public static Command Create(SharedArguments parts)
     {
-        var stack = SharedArguments.Optional(parts.Stack(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
         var files = new StackFileOptions();
         var prune = new Option<bool>("--prune")
         {
@@ -23,9 +23,9 @@ internal static class PlanCommand
         var detailed = new Option<bool>("--detailed-exitcode") { Description = "Exit with code 3 if the deploy would change anything" };
         var command = new Command("plan", "Show which services and tasks a deploy would create, replace, update in place or remove, and on which nodes");
         files.AddTo(command).With(stack, prune, strict, resolve, detailed, parts.Common.Output, parts.Common.Format, parts.Common.Quiet);
-        return command.Does(parts, (session, ct) => RunAsync(
+        return command.WithAction(parts, (session, ct) => RunAsync(
             session,
-            new DeployRequestBuilder(session, files, session.Get(stack), session.Get(prune), session.Get(strict), ResolveImageOption.Of(session.Get(resolve))),
+            new DeployRequestBuilder(session, files, session.Get(stack), session.Get(prune), session.Get(strict), ResolveImageOption.Parse(session.Get(resolve))),
             session.Get(detailed),
             ct));
     }
@@ -34,7 +34,7 @@ internal static class PlanCommand
     {
         var (stack, request) = await intent.GatherAsync(isDryRun: true, ct);
         var answer = await session.Api.CallAsync(
-            ApiRequest.Put(ApiPathBuilder.With(ApiPathBuilder.Of("stacks", stack), ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest),
+            ApiRequest.Put(ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack), ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest),
             ApiJsonContext.Default.StackChangeResponse,
             ct);
         StackChangePlanFormatter.PrintAs(session, intent.WithUnsentImages(answer));

@@ -27,41 +27,41 @@ internal static class StackCommands
 
     private static Command CreateLs(SharedArguments parts)
     {
-        return SharedArguments.List("List stacks").Shows(parts, canWatch: true).Does(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.Of("stacks"), static () => new ListCommandDefinition<StackItem>(StackTableDefinition.Create(), ApiJsonContext.Default.ListResponseStackItem, ApiJsonContext.Default.WatchEventStackItem), ct));
+        return SharedArguments.CreateListCommand("List stacks").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+            ApiPathBuilder.Build("stacks"), static () => new ListCommandDefinition<StackItem>(StackTableDefinition.Create(), ApiJsonContext.Default.ListResponseStackItem, ApiJsonContext.Default.WatchEventStackItem), ct));
     }
 
     private static Command CreateServices(SharedArguments parts)
     {
-        var stack = parts.Stack();
-        return new Command("services", "List the services of a stack").With(stack).Shows(parts, canWatch: true)
-            .Does(parts, (session, ct) => session.ListAsync(
-                ApiPathBuilder.Of("stacks", session.Get(stack), "services"),
-                ServiceCommands.Listing,
+        var stack = parts.CreateStackArgument();
+        return new Command("services", "List the services of a stack").With(stack).WithListOptions(parts, canWatch: true)
+            .WithAction(parts, (session, ct) => session.ListAsync(
+                ApiPathBuilder.Build("stacks", session.Get(stack), "services"),
+                ServiceCommands.DefineList,
                 ct));
     }
 
     private static Command CreateRm(SharedArguments parts)
     {
-        var stacks = SharedArguments.Several(parts.Stack("Stack names"));
+        var stacks = SharedArguments.ToVariadic(parts.CreateStackArgument("Stack names"));
         var volumes = new Option<bool>("--volumes") { Description = "Also remove the stack's volumes and their data" };
         var command = new Command("rm", "Remove one or more stacks and all their services, containers and networks, but not their volumes")
-            .With(stacks, volumes, parts.Common.Yes).Changes(parts);
+            .With(stacks, volumes, parts.Common.Yes).WithChangeOptions(parts);
         command.Aliases.Add("remove");
         command.Aliases.Add("down");
-        return command.Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(stacks), stack => RemoveAsync(session, stack, session.Get(volumes), ct), ct));
+        return command.WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(stacks), stack => RemoveAsync(session, stack, session.Get(volumes), ct), ct));
     }
 
     private static async Task<int> RemoveAsync(CommandContext session, string stack, bool withVolumes, CancellationToken ct)
     {
-        var path = ApiPathBuilder.Of("stacks", stack);
-        var withData = ApiPathBuilder.Flag(withVolumes);
+        var path = ApiPathBuilder.Build("stacks", stack);
+        var withData = ApiPathBuilder.FormatFlag(withVolumes);
         if (!session.IsDryRun && !session.Get(session.Common.Yes))
         {
             var preview = await session.Api.CallAsync(
                 ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", "true"))), ApiJsonContext.Default.StackChangeResponse, ct);
             var question = withVolumes ? $"Remove stack {stack} and the data in its volumes?" : $"Remove stack {stack}?";
-            if (!await ConfirmationPrompt.OfAsync(session, preview, question, ct))
+            if (!await ConfirmationPrompt.ConfirmAsync(session, preview, question, ct))
                 return ExitCode.Error;
         }
 
@@ -71,9 +71,9 @@ internal static class StackCommands
 
     private static Command CreateSwitch(SharedArguments parts, string verb, string description)
     {
-        var stacks = SharedArguments.Several(parts.Stack("Stack names"));
-        return new Command(verb, description).With(stacks).Changes(parts)
-            .Does(parts, (session, ct) => PerObjectCommandRunner.DoAsync(session, session.Get(stacks), stack => new ChangeSubmitter(session).RunAsync(
-                dryRun => ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Of("stacks", stack, verb), ("dryRun", dryRun))), ct), ct));
+        var stacks = SharedArguments.ToVariadic(parts.CreateStackArgument("Stack names"));
+        return new Command(verb, description).With(stacks).WithChangeOptions(parts)
+            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(stacks), stack => new ChangeSubmitter(session).RunAsync(
+                dryRun => ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack, verb), ("dryRun", dryRun))), ct), ct));
     }
 }

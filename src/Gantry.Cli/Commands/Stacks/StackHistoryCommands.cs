@@ -11,58 +11,58 @@ internal static class StackHistoryCommands
 {
     public static Command CreateHistory(SharedArguments parts)
     {
-        var stack = parts.Stack();
-        return new Command("history", "List the deployed revisions of a stack").With(stack).Shows(parts, canWatch: true)
-            .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("stacks", session.Get(stack), "revisions"), Listing, ct));
+        var stack = parts.CreateStackArgument();
+        return new Command("history", "List the deployed revisions of a stack").With(stack).WithListOptions(parts, canWatch: true)
+            .WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("stacks", session.Get(stack), "revisions"), DefineList, ct));
     }
 
     public static Command CreateDiff(SharedArguments parts)
     {
-        var stack = parts.Stack();
+        var stack = parts.CreateStackArgument();
         var from = new Argument<int?>("FROM") { Description = "Number of the older revision (default: the one before TO)", Arity = ArgumentArity.ZeroOrOne };
         var to = new Argument<int?>("TO") { Description = "Number of the newer revision (default: the current one)", Arity = ArgumentArity.ZeroOrOne };
         return new Command("diff", "Show what changed between two revisions of a stack").With(stack, from, to)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var path = ApiPathBuilder.With(ApiPathBuilder.Of("stacks", session.Get(stack), "diff"), ("from", Text(session.Get(from))), ("to", Text(session.Get(to))));
+                var path = ApiPathBuilder.With(ApiPathBuilder.Build("stacks", session.Get(stack), "diff"), ("from", FormatRevision(session.Get(from))), ("to", FormatRevision(session.Get(to))));
                 var difference = await session.Api.GetAsync(path, ApiJsonContext.Default.StackRevisionDifference, ct);
                 foreach (var change in difference.Changes)
-                    session.Printer.Line(change);
+                    session.Printer.WriteLine(change);
                 if (difference.Changes.Count == 0)
-                    session.Printer.Note($"Revisions {difference.From} and {difference.To} of {difference.Stack} do not differ.");
+                    session.Printer.WriteNote($"Revisions {difference.From} and {difference.To} of {difference.Stack} do not differ.");
                 return ExitCode.Ok;
             });
     }
 
     public static Command CreateRollback(SharedArguments parts)
     {
-        var stack = parts.Stack();
+        var stack = parts.CreateStackArgument();
         var revision = new Argument<int?>("REVISION") { Description = "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)", Arity = ArgumentArity.ZeroOrOne };
         var runJobs = new Option<bool>("--run-jobs") { Description = "Also run the pre_deploy commands, migrations and other one-time jobs of that revision" };
-        return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations").With(stack, revision, runJobs).Changes(parts)
-            .Does(parts, (session, ct) => new ChangeSubmitter(session).RunAsync(
+        return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations").With(stack, revision, runJobs).WithChangeOptions(parts)
+            .WithAction(parts, (session, ct) => new ChangeSubmitter(session).RunAsync(
                 dryRun => ApiRequest.Post(ApiPathBuilder.With(
-                    ApiPathBuilder.Of("stacks", session.Get(stack), "rollback"),
-                    ("revision", Text(session.Get(revision))),
-                    ("runJobs", ApiPathBuilder.Flag(session.Get(runJobs))),
+                    ApiPathBuilder.Build("stacks", session.Get(stack), "rollback"),
+                    ("revision", FormatRevision(session.Get(revision))),
+                    ("runJobs", ApiPathBuilder.FormatFlag(session.Get(runJobs))),
                     ("dryRun", dryRun))),
                 ct));
     }
 
-    private static string? Text(int? revision) => revision is { } number ? $"{number}" : null;
+    private static string? FormatRevision(int? revision) => revision is { } number ? $"{number}" : null;
 
-    private static ListCommandDefinition<StackRevisionItem> Listing() => new(
+    private static ListCommandDefinition<StackRevisionItem> DefineList() => new(
         new TableDefinition<StackRevisionItem>(
             ApiJsonContext.Default.StackRevisionItem,
             revision => $"{revision.Revision}",
             revision => $"{revision.Revision}",
             [
                 new("REVISION", (revision, _) => revision.IsCurrent ? $"{revision.Revision} (current)" : $"{revision.Revision}"),
-                new("DEPLOYED", (revision, cell) => AgeFormatter.Ago(cell.Now, revision.CreatedAt)),
+                new("DEPLOYED", (revision, cell) => AgeFormatter.FormatAgo(cell.Now, revision.CreatedAt)),
                 new("BY", (revision, _) => revision.CreatedBy),
                 new("RESULT", (revision, _) => revision.State is { } state ? $"{state}".ToLowerInvariant() : ""),
-                new("MESSAGE", (revision, cell) => cell.Cut(revision.Message ?? "", 60)),
-                new("REASON", (revision, cell) => cell.Cut(revision.Reason ?? "", 60)),
+                new("MESSAGE", (revision, cell) => cell.Truncate(revision.Message ?? "", 60)),
+                new("REASON", (revision, cell) => cell.Truncate(revision.Reason ?? "", 60)),
             ],
             new Dictionary<string, FilterKeyDefinition<StackRevisionItem>>
             {

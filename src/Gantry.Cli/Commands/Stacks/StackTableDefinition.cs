@@ -16,9 +16,9 @@ internal static class StackTableDefinition
             new("TASKS", (stack, _) => $"{stack.InService}/{stack.Wanted}"),
             new("STATE", (stack, _) => stack.State),
             new("REVISION", (stack, _) => $"{stack.Revision}"),
-            new("UPDATED", (stack, cell) => AgeFormatter.Ago(cell.Now, stack.UpdatedAt)),
+            new("UPDATED", (stack, cell) => AgeFormatter.FormatAgo(cell.Now, stack.UpdatedAt)),
             new("BY", (stack, _) => stack.UpdatedBy, IsWide: true),
-            new("DEPLOYMENT", (stack, cell) => cell.Id(stack.DeploymentId ?? "-"), IsWide: true),
+            new("DEPLOYMENT", (stack, cell) => cell.FormatId(stack.DeploymentId ?? "-"), IsWide: true),
         ],
         new Dictionary<string, FilterKeyDefinition<StackItem>>
         {

@@ -8,7 +8,7 @@ internal static class ValidateCommand
 {
     public static Command Create(SharedArguments parts)
     {
-        var stack = SharedArguments.Optional(parts.Stack(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
         var files = new StackFileOptions();
         var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
         var command = new Command("validate", "Check compose files for errors. Works without a server");
@@ -19,14 +19,14 @@ internal static class ValidateCommand
             CompletionSources = { "text", "json" },
         };
         return files.AddTo(command).With(stack, strict, output, parts.Common.Silent)
-            .Does(parts, (session, ct) =>
+            .WithAction(parts, (session, ct) =>
             {
-                session.RefuseSilentOutput(output);
+                session.RejectQuietWithOutput(output);
                 var isJson = session.Get(output) switch
                 {
                     null or "text" => false,
                     "json" => true,
-                    var other => throw CliException.Usage($"-o {other}: must be text or json."),
+                    var other => throw CliException.CreateUsageError($"-o {other}: must be text or json."),
                 };
                 return new OfflineComposeReader(session, files, session.Get(stack)).ValidateAsync(session.Get(strict), isJson, ct);
             });

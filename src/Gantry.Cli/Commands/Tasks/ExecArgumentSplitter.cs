@@ -10,22 +10,22 @@ internal static class ExecArgumentSplitter
         ["--host", "-H", "--context", "--user", "-u", "--workdir", "-w", "--env", "-e", "--env-file"];
 
     /// <summary>Inserts <c>--</c> before the command to run in the container.</summary>
-    public static IReadOnlyList<string> Separated(IReadOnlyList<string> args)
+    public static IReadOnlyList<string> InsertSeparator(IReadOnlyList<string> args)
     {
-        var verb = NextWord(args, 0);
+        var verb = FindNextArgument(args, 0);
         if (verb < args.Count && args[verb] == "task")
-            verb = NextWord(args, verb + 1);
+            verb = FindNextArgument(args, verb + 1);
         if (verb >= args.Count || args[verb] is not ("exec" or "run"))
             return args;
 
-        var target = NextWord(args, verb + 1);
+        var target = FindNextArgument(args, verb + 1);
         var isSeparated = target < args.Count && args.Take(target + 2).Skip(verb).Contains("--");
         return target >= args.Count - 1 || isSeparated
             ? args
             : [.. args.Take(target + 1), "--", .. args.Skip(target + 1)];
     }
 
-    private static int NextWord(IReadOnlyList<string> args, int from)
+    private static int FindNextArgument(IReadOnlyList<string> args, int from)
     {
         var i = from;
         while (i < args.Count && args[i].StartsWith('-') && args[i] != "--")

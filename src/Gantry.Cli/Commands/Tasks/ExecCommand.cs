@@ -11,29 +11,29 @@ internal static class ExecCommand
 {
     public static Command Create(SharedArguments parts, bool isOfTask)
     {
-        var subject = isOfTask ? parts.Task() : parts.Subject("SERVICE|TASK", "Task in which to run the command. For a service, one of its running tasks is used");
+        var subject = isOfTask ? parts.CreateTaskArgument() : parts.CreateSubjectArgument("SERVICE|TASK", "Task in which to run the command. For a service, one of its running tasks is used");
         var words = new Argument<string[]>("CMD") { Description = "Command and arguments", Arity = ArgumentArity.OneOrMore };
         var options = new ExecOptions();
         var command = new Command("exec", "Run a command in a running container, and exit with the exit code of the command");
         return options.AddTo(command).With(subject, words)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var request = await options.RequestAsync(session, session.Get(words), ct);
-                var task = await TaskOfAsync(session, session.Get(subject), isOfTask, ct);
+                var request = await options.BuildRequestAsync(session, session.Get(words), ct);
+                var task = await ResolveTaskAsync(session, session.Get(subject), isOfTask, ct);
                 return await new ExecSession(session.Api, session.Environment, request).RunAsync(task, ct);
             });
     }
 
-    private static async Task<string> TaskOfAsync(CommandContext session, string subject, bool isOfTask, CancellationToken ct)
+    private static async Task<string> ResolveTaskAsync(CommandContext session, string subject, bool isOfTask, CancellationToken ct)
     {
         if (isOfTask)
             return subject;
         ListResponse<TaskItem> tasks;
         try
         {
-            var service = await session.Api.GetAsync(ApiPathBuilder.Of("services", subject), ApiJsonContext.Default.ServiceItem, ct);
+            var service = await session.Api.GetAsync(ApiPathBuilder.Build("services", subject), ApiJsonContext.Default.ServiceItem, ct);
             tasks = await session.Api.GetAsync(
-                ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("service", service.Id.ToString())), ApiJsonContext.Default.ListResponseTaskItem, ct);
+                ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", service.Id.ToString())), ApiJsonContext.Default.ListResponseTaskItem, ct);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
         {

@@ -25,16 +25,16 @@ internal sealed class ExecOptions
     public Command AddTo(Command command) => command.With(_interactive, _tty, _noTty, _detach, _user, _workdir, _env, _envFile);
 
     /// <exception cref="CliException">Two options contradict each other, or a variable has no value.</exception>
-    public async Task<ExecRequest> RequestAsync(CommandContext session, IReadOnlyList<string> words, CancellationToken ct)
+    public async Task<ExecRequest> BuildRequestAsync(CommandContext session, IReadOnlyList<string> words, CancellationToken ct)
     {
         CheckInput(session);
         var (isTerminal, isDetached) = (session.Get(_tty), session.Get(_detach));
-        var variables = await VariablesAsync(session, ct);
-        var size = isTerminal && !isDetached ? Terminal.SizeOf(Terminal.StandardOutput) : null;
+        var variables = await ReadVariablesAsync(session, ct);
+        var size = isTerminal && !isDetached ? Terminal.GetSize(Terminal.StandardOutput) : null;
         return new ExecRequest(
             words,
             isTerminal,
-            PassesInput(session),
+            ShouldForwardInput(session),
             size?.Rows ?? 0,
             size?.Columns ?? 0,
             session.Get(_user),
@@ -44,33 +44,33 @@ internal sealed class ExecOptions
     }
 
     // Without this, `exec db psql < dump.sql` would restore nothing and exit with 0.
-    private bool PassesInput(CommandContext session) => session.IsGiven(_interactive)
+    private bool ShouldForwardInput(CommandContext session) => session.IsGiven(_interactive)
         ? session.Get(_interactive)
         : !session.Get(_detach) && !session.Get(_tty) && (session.Get(_noTty) || !session.Environment.InIsTerminal);
 
     private void CheckInput(CommandContext session)
     {
         if (session.Get(_tty) && session.Get(_noTty))
-            throw CliException.Usage("-t cannot be used with -T.", "Remove one of them.");
+            throw CliException.CreateUsageError("-t cannot be used with -T.", "Remove one of them.");
         if (!session.Get(_interactive))
             return;
         if (session.Get(_tty) && !session.Environment.InIsTerminal)
-            throw CliException.Usage("-t needs a terminal, but standard input is not a terminal.", "Remove -t.");
+            throw CliException.CreateUsageError("-t needs a terminal, but standard input is not a terminal.", "Remove -t.");
         if (session.Get(_detach))
-            throw CliException.Usage("-d cannot be used with -i.", "Remove one of them.");
+            throw CliException.CreateUsageError("-d cannot be used with -i.", "Remove one of them.");
     }
 
     /// <summary>Variables from the command line override those from files.</summary>
-    private async Task<IReadOnlyList<string>> VariablesAsync(CommandContext session, CancellationToken ct)
+    private async Task<IReadOnlyList<string>> ReadVariablesAsync(CommandContext session, CancellationToken ct)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var file in session.All(_envFile))
+        foreach (var file in session.GetAll(_envFile))
         {
-            foreach (var (name, value) in await EnvironmentOptionParser.OfFileAsync(session, file, ct))
+            foreach (var (name, value) in await EnvironmentOptionParser.ReadFileAsync(session, file, ct))
                 variables[name] = value;
         }
 
-        foreach (var (name, value) in session.All(_env).Select(text => EnvironmentOptionParser.Parse(session, "--env", text)))
+        foreach (var (name, value) in session.GetAll(_env).Select(text => EnvironmentOptionParser.Parse(session, "--env", text)))
             variables[name] = value;
         return [.. variables.Select(v => $"{v.Key}={v.Value}")];
     }

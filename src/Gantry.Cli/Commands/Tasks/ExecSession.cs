@@ -19,7 +19,7 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
     public async Task<int> RunAsync(string task, CancellationToken ct)
     {
         using var socket = await OpenAsync(task, ct);
-        return await ConverseAsync(socket, ct);
+        return await RelayAsync(socket, ct);
     }
 
     // Exit code 1 could be the command's own, so use another one if the command could not be started.
@@ -27,21 +27,21 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
     {
         try
         {
-            return await api.ConnectWebSocketAsync(ApiPathBuilder.Of("tasks", task, "exec"), ApiClient.ExecProtocol, ct);
+            return await api.ConnectWebSocketAsync(ApiPathBuilder.Build("tasks", task, "exec"), ApiClient.ExecProtocol, ct);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.Error)
         {
-            throw e.EndingWith(ExitCode.ExecFailed);
+            throw e.WithExitCode(ExitCode.ExecFailed);
         }
     }
 
-    private async Task<int> ConverseAsync(WebSocket socket, CancellationToken ct)
+    private async Task<int> RelayAsync(WebSocket socket, CancellationToken ct)
     {
         using var raw = request is { Tty: true, Stdin: true } ? Terminal.EnterRawMode(Terminal.StandardInput) : null;
 
         // A WebSocket accepts one message at a time, so one writer sends keys, terminal sizes and the end of input.
         var outgoing = Channel.CreateBounded<Message>(new BoundedChannelOptions(16) { SingleReader = true });
-        await outgoing.Writer.WriteAsync(Message.Of(new ExecControlMessage(Start: request)), ct);
+        await outgoing.Writer.WriteAsync(Message.FromControl(new ExecControlMessage(Start: request)), ct);
         using var resized = request.Tty ? PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => SendSize(outgoing.Writer)) : null;
 
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -59,19 +59,19 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
         finally
         {
             await ending.CancelAsync();
-            await EndedAsync(sending);
+            await WaitIgnoringDisconnectAsync(sending);
 
             // A read from a terminal cannot be cancelled: it ends with the process, or with the next key.
             if (typing.IsCompleted)
-                await EndedAsync(typing);
+                await WaitIgnoringDisconnectAsync(typing);
         }
     }
 
     private static void SendSize(ChannelWriter<Message> outgoing)
     {
         // If the channel is full, this size is lost; the next change of size sends another.
-        if (Terminal.SizeOf(Terminal.StandardOutput) is { } size)
-            outgoing.TryWrite(Message.Of(new ExecControlMessage(Rows: size.Rows, Columns: size.Columns)));
+        if (Terminal.GetSize(Terminal.StandardOutput) is { } size)
+            outgoing.TryWrite(Message.FromControl(new ExecControlMessage(Rows: size.Rows, Columns: size.Columns)));
     }
 
     private static async Task SendAsync(WebSocket socket, ChannelReader<Message> outgoing, CancellationToken ct)
@@ -92,7 +92,7 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
             await outgoing.WriteAsync(new Message(chunk.AsMemory(0, count + 1), WebSocketMessageType.Binary), ct);
         }
 
-        await outgoing.WriteAsync(Message.Of(new ExecControlMessage(StdinEnded: true)), ct);
+        await outgoing.WriteAsync(Message.FromControl(new ExecControlMessage(StdinEnded: true)), ct);
     }
 
     private async Task<int> ReadChunkAsync(Memory<byte> chunk, bool isFirst, CancellationToken ct)
@@ -121,7 +121,7 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
             if (part.MessageType == WebSocketMessageType.Text)
             {
                 await text.WriteAsync(buffer.AsMemory(0, part.Count), ct);
-                if (part.EndOfMessage && ExitCodeIn(text) is { } code)
+                if (part.EndOfMessage && ParseExitCode(text) is { } code)
                     return code;
                 continue;
             }
@@ -141,23 +141,23 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
         }
     }
 
-    private static int? ExitCodeIn(MemoryStream text)
+    private static int? ParseExitCode(MemoryStream text)
     {
         var control = JsonSerializer.Deserialize(text.ToArray(), ApiJsonContext.Default.ExecControlMessage);
         text.SetLength(0);
         return control?.Error is { } error
-            ? throw new CliException(control.ExitCode ?? ExitCode.ExecFailed, error, HintFor(control.ExitCode))
+            ? throw new CliException(control.ExitCode ?? ExitCode.ExecFailed, error, GetHint(control.ExitCode))
             : control?.ExitCode;
     }
 
-    private static string HintFor(int? exitCode) => exitCode switch
+    private static string GetHint(int? exitCode) => exitCode switch
     {
         ExitCode.ExecNotFound => "Check that the command exists in the image, or use its full path. To find it, run: gantry exec … ls /bin /usr/bin",
         ExitCode.ExecCannotInvoke => "Check that the user has permission to run the command (gantry exec … ls -l), or run it as another user with -u.",
         _ => "Check the state of the task with gantry ps, or run gantry explain to see what is wrong.",
     };
 
-    private static async Task EndedAsync(Task task)
+    private static async Task WaitIgnoringDisconnectAsync(Task task)
     {
         try
         {
@@ -171,7 +171,7 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
 
     private readonly record struct Message(ReadOnlyMemory<byte> Bytes, WebSocketMessageType Type)
     {
-        public static Message Of(ExecControlMessage control) =>
+        public static Message FromControl(ExecControlMessage control) =>
             new(JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage), WebSocketMessageType.Text);
     }
 }

@@ -10,12 +10,12 @@ internal static class ExplainCommand
 {
     public static Command Create(SharedArguments parts)
     {
-        var subject = parts.Subject("SERVICE|TASK", "Name or ID of a service or task");
+        var subject = parts.CreateSubjectArgument("SERVICE|TASK", "Name or ID of a service or task");
         return new Command("explain", "Explain why a task or service is pending, restarting or unhealthy, and how to fix it")
             .With(subject, parts.Common.Output, parts.Common.Format)
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
-                var form = session.DocumentForm();
+                var form = session.GetDocumentFormat();
                 var explanation = await FetchAsync(session, session.Get(subject), ct);
                 session.PrintDocument(form, explanation, explanation.Subject, static () => ApiJsonContext.Default.Explanation, e => ExplanationFormatter.Print(session.Printer, e));
                 return ExitCode.Ok;
@@ -26,11 +26,11 @@ internal static class ExplainCommand
     {
         try
         {
-            return await session.Api.GetAsync(ApiPathBuilder.Of("services", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
+            return await session.Api.GetAsync(ApiPathBuilder.Build("services", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
         {
-            return await session.Api.GetAsync(ApiPathBuilder.Of("tasks", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
+            return await session.Api.GetAsync(ApiPathBuilder.Build("tasks", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
         }
     }
 }

@@ -21,10 +21,10 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
 
     public async Task<int> RunAsync(string subject, bool isOfTask, CancellationToken ct)
     {
-        var sources = isOfTask ? [LogSource.OfTask(subject)] : await SourcesOfAsync(subject, ct);
+        var sources = isOfTask ? [LogSource.FromTask(subject)] : await ResolveSourcesAsync(subject, ct);
         if (sources.Count == 1)
         {
-            await foreach (var line in LinesOf(sources[0], ct))
+            await foreach (var line in ReadLines(sources[0], ct))
                 Print(line, sources[0].IsOneTask);
         }
         else if (query.Follow)
@@ -44,19 +44,19 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
         };
     }
 
-    private async Task<IReadOnlyList<LogSource>> SourcesOfAsync(string subject, CancellationToken ct)
+    private async Task<IReadOnlyList<LogSource>> ResolveSourcesAsync(string subject, CancellationToken ct)
     {
         // Names of stacks have no dot; those of services and tasks may. Tasks are tried last.
-        if (!subject.Contains('.') && await FindAsync(ApiPathBuilder.Of("stacks", subject, "services"), ct) is { Items.Count: > 0 } services)
-            return [.. services.Items.Select(s => LogSource.OfService(s))];
+        if (!subject.Contains('.') && await FindAsync(ApiPathBuilder.Build("stacks", subject, "services"), ct) is { Items.Count: > 0 } services)
+            return [.. services.Items.Select(s => LogSource.FromService(s))];
         try
         {
-            var service = await session.Api.GetAsync(ApiPathBuilder.Of("services", subject), ApiJsonContext.Default.ServiceItem, ct);
-            return [LogSource.OfService(service)];
+            var service = await session.Api.GetAsync(ApiPathBuilder.Build("services", subject), ApiJsonContext.Default.ServiceItem, ct);
+            return [LogSource.FromService(service)];
         }
         catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
         {
-            return [LogSource.OfTask(subject)];
+            return [LogSource.FromTask(subject)];
         }
     }
 
@@ -72,16 +72,16 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
         }
     }
 
-    private IAsyncEnumerable<LogLine> LinesOf(LogSource source, CancellationToken ct) =>
-        session.Api.LinesAsync(query.AddTo(source.Path), ApiJsonContext.Default.LogLine, ct);
+    private IAsyncEnumerable<LogLine> ReadLines(LogSource source, CancellationToken ct) =>
+        session.Api.ReadLinesAsync(query.AddTo(source.Path), ApiJsonContext.Default.LogLine, ct);
 
     /// <summary>
     /// Reads one of several sources. If it fails, a line reports that in its place and the others continue, as on the
     /// server.
     /// </summary>
-    private async IAsyncEnumerable<LogLine> SafelyAsync(LogSource source, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(LogSource source, [EnumeratorCancellation] CancellationToken ct)
     {
-        await using var lines = LinesOf(source, ct).GetAsyncEnumerator(ct);
+        await using var lines = ReadLines(source, ct).GetAsyncEnumerator(ct);
         while (true)
         {
             string? trouble = null;
@@ -104,7 +104,7 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
     /// <summary>Merges the sources by time; each is already sorted.</summary>
     private async Task MergeAsync(IReadOnlyList<LogSource> sources, CancellationToken ct)
     {
-        var readers = sources.Select(s => SafelyAsync(s, ct).GetAsyncEnumerator(ct)).ToList();
+        var readers = sources.Select(s => ReadOrReportFailureAsync(s, ct).GetAsyncEnumerator(ct)).ToList();
         try
         {
             var next = new PriorityQueue<IAsyncEnumerator<LogLine>, DateTimeOffset>();
@@ -144,7 +144,7 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
         {
             await Task.WhenAll(sources.Select(async source =>
             {
-                await foreach (var line in SafelyAsync(source, ct))
+                await foreach (var line in ReadOrReportFailureAsync(source, ct))
                     await lines.WriteAsync(line, ct);
             }));
             lines.Complete();
@@ -162,38 +162,38 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
         _isAnyMissing |= isMissing;
         _isAnyShown |= !isMissing;
         if (style.IsJson)
-            session.Printer.Line(JsonFormatter.Of(line, ApiJsonContext.Default.LogLine, isIndented: false));
+            session.Printer.WriteLine(JsonFormatter.Format(line, ApiJsonContext.Default.LogLine, isIndented: false));
         else if (isMissing)
-            session.Printer.Error(new CliException(ExitCode.Error, $"Some logs of {line.Task} are missing: {line.Text}"));
+            session.Printer.WriteError(new CliException(ExitCode.Error, $"Some logs of {line.Task} are missing: {line.Text}"));
         else
-            Write(line, Text(line, isOneTask));
+            Write(line, FormatLine(line, isOneTask));
         if (query.Follow)
             session.Printer.Flush();
     }
 
-    private string Text(LogLine line, bool isOneTask)
+    private string FormatLine(LogLine line, bool isOneTask)
     {
-        var text = style.IsRaw ? line.Text : TerminalTextSanitizer.Of(line.Text);
+        var text = style.IsRaw ? line.Text : TerminalTextSanitizer.Sanitize(line.Text);
         var time = style.ShowsTime ? $"{line.At.UtcDateTime:yyyy-MM-ddTHH:mm:ss.ffffffZ} " : "";
         if (isOneTask || !style.ShowsTask)
             return time + text;
         _prefixWidth = Math.Max(_prefixWidth, line.Task.Length);
-        return $"{session.Printer.Paint(line.Task.PadRight(_prefixWidth), ColourOf(line.Task))} | {time}{text}";
+        return $"{session.Printer.Colorize(line.Task.PadRight(_prefixWidth), GetColour(line.Task))} | {time}{text}";
     }
 
     private void Write(LogLine line, string text)
     {
         if (line.Stream != "stderr")
         {
-            session.Printer.Line(text);
+            session.Printer.WriteLine(text);
             return;
         }
 
         session.Printer.Flush();
-        session.Printer.Note(text);
+        session.Printer.WriteNote(text);
     }
 
-    private Colour ColourOf(string task)
+    private Colour GetColour(string task)
     {
         if (!_colours.TryGetValue(task, out var colour))
             _colours[task] = colour = TaskColours[_colours.Count % TaskColours.Length];
@@ -202,9 +202,9 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
 
     private sealed record LogSource(string Name, string Path, bool IsOneTask)
     {
-        public static LogSource OfService(ServiceItem service) =>
-            new(service.FullName, ApiPathBuilder.Of("services", service.Id.ToString(), "logs"), IsOneTask: false);
+        public static LogSource FromService(ServiceItem service) =>
+            new(service.FullName, ApiPathBuilder.Build("services", service.Id.ToString(), "logs"), IsOneTask: false);
 
-        public static LogSource OfTask(string id) => new(id, ApiPathBuilder.Of("tasks", id, "logs"), IsOneTask: true);
+        public static LogSource FromTask(string id) => new(id, ApiPathBuilder.Build("tasks", id, "logs"), IsOneTask: true);
     }
 }

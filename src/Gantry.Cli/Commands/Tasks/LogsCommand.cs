@@ -9,11 +9,11 @@ namespace Gantry.Cli.Commands.Tasks;
 /// <summary><c>gantry logs STACK|SERVICE|TASK</c></summary>
 internal static class LogsCommand
 {
-    public static Command Create(SharedArguments parts, bool isOfTask) => Create(parts, isOfTask ? "Show the container logs of a task" : "Show the container logs of a service, a task or a whole stack", parts.LogSource(), isOfTask, run: null);
+    public static Command Create(SharedArguments parts, bool isOfTask) => Create(parts, isOfTask ? "Show the container logs of a task" : "Show the container logs of a service, a task or a whole stack", parts.CreateLogSourceArgument(), isOfTask, run: null);
 
     /// <summary>Shows one run, as the tasks of others have the same names.</summary>
     public static Command CreateOfJob(SharedArguments parts) =>
-        Create(parts, "Show the container logs of one run of a job", parts.Service(), isOfTask: false, new Option<int?>("--run") { Description = "Number of the run to show (default: the last one)", HelpName = "N" });
+        Create(parts, "Show the container logs of one run of a job", parts.CreateServiceArgument(), isOfTask: false, new Option<int?>("--run") { Description = "Number of the run to show (default: the last one)", HelpName = "N" });
 
     /// <param name="run">Only for jobs.</param>
     private static Command Create(SharedArguments parts, string description, Argument<string> subject, bool isOfTask, Option<int?>? run)
@@ -35,26 +35,26 @@ internal static class LogsCommand
         if (run is not null)
             command.Add(run);
         return command
-            .Does(parts, async (session, ct) =>
+            .WithAction(parts, async (session, ct) =>
             {
                 var now = session.Time.GetUtcNow();
                 var query = new LogQuery(
                     session.Get(follow),
-                    TimeOptionParser.PointInTime("--since", session.Get(since), now),
-                    TimeOptionParser.PointInTime("--until", session.Get(until), now),
-                    TailOf(session.Get(tail)));
+                    TimeOptionParser.ParsePointInTime("--since", session.Get(since), now),
+                    TimeOptionParser.ParsePointInTime("--until", session.Get(until), now),
+                    ParseTail(session.Get(tail)));
                 var style = new LogOutputOptions(session.Get(timestamps), !session.Get(noPrefix), session.Get(raw), IsJson(session.Get(output)));
                 if (style is { IsJson: true } and ({ ShowsTime: true } or { ShowsTask: false } or { IsRaw: true }))
-                    throw CliException.Usage("-o json always includes the task and the time and prints the line unchanged.", "Remove -t, --no-prefix and --raw.");
+                    throw CliException.CreateUsageError("-o json always includes the task and the time and prints the line unchanged.", "Remove -t, --no-prefix and --raw.");
                 if (run is not null)
-                    query = query with { Run = session.Get(run) ?? await LastRunAsync(session, session.Get(subject), ct) };
+                    query = query with { Run = session.Get(run) ?? await FindLastRunAsync(session, session.Get(subject), ct) };
                 return await new LogReader(session, query, style).RunAsync(session.Get(subject), isOfTask, ct);
             });
     }
 
-    private static async Task<int?> LastRunAsync(CommandContext session, string service, CancellationToken ct)
+    private static async Task<int?> FindLastRunAsync(CommandContext session, string service, CancellationToken ct)
     {
-        var runs = await session.Api.GetAsync(ApiPathBuilder.Of("services", service, "runs"), ApiJsonContext.Default.ListResponseJobRun, ct);
+        var runs = await session.Api.GetAsync(ApiPathBuilder.Build("services", service, "runs"), ApiJsonContext.Default.ListResponseJobRun, ct);
         return runs.Items.LastOrDefault(r => r.StartedAt is not null)?.Number
             ?? throw new CliException(ExitCode.NotFound, $"{service} has not run yet.", $"Run it with: gantry job run {service}");
     }
@@ -63,14 +63,14 @@ internal static class LogsCommand
     {
         null or "table" => false,
         "json" => true,
-        _ => throw CliException.Usage($"-o {output}: must be table or json."),
+        _ => throw CliException.CreateUsageError($"-o {output}: must be table or json."),
     };
 
-    private static string? TailOf(string? text) => text switch
+    private static string? ParseTail(string? text) => text switch
     {
         null or "all" => null,
         _ when int.TryParse(text, out var lines) && lines >= 0 => text,
-        _ => throw CliException.Usage($"--tail {text}: must be a number of lines, or all."),
+        _ => throw CliException.CreateUsageError($"--tail {text}: must be a number of lines, or all."),
     };
 }
 
@@ -83,7 +83,7 @@ internal sealed record LogQuery(bool Follow, string? Since, string? Until, strin
     public int? Run { get; init; }
 
     public string AddTo(string path) => ApiPathBuilder.With(
-        path, ("follow", ApiPathBuilder.Flag(Follow)), ("since", Since), ("until", Until), ("tail", Tail), ("run", Run?.ToString(CultureInfo.InvariantCulture)));
+        path, ("follow", ApiPathBuilder.FormatFlag(Follow)), ("since", Since), ("until", Until), ("tail", Tail), ("run", Run?.ToString(CultureInfo.InvariantCulture)));
 }
 
 /// <summary>Controls how log lines are printed.</summary>

@@ -14,9 +14,9 @@ internal static class TaskCommands
 
     private static Command CreateInspect(SharedArguments parts)
     {
-        var tasks = SharedArguments.Several(parts.Task());
-        return new Command("inspect", "Show details of one or more tasks").With(tasks).Inspects(parts)
-            .Does(parts, (session, ct) => session.InspectAsync(
-                "tasks", session.Get(tasks), TaskListCommands.Listing, ApiJsonContext.Default.TaskItem, ct));
+        var tasks = SharedArguments.ToVariadic(parts.CreateTaskArgument());
+        return new Command("inspect", "Show details of one or more tasks").With(tasks).WithInspectOptions(parts)
+            .WithAction(parts, (session, ct) => session.InspectAsync(
+                "tasks", session.Get(tasks), TaskListCommands.DefineList, ApiJsonContext.Default.TaskItem, ct));
     }
 }

@@ -12,19 +12,19 @@ internal static class TaskTableDefinition
         task => task.Id.ToString(),
         task => task.Name,
         [
-            new("ID", (task, cell) => cell.Id(task.Id.ToString())),
+            new("ID", (task, cell) => cell.FormatId(task.Id.ToString())),
             new("NAME", (task, cell) => IsOlder(task, cell.Above) ? $@" \_ {task.Name}" : task.Name),
             new("IMAGE", (task, _) => task.Image),
             new("NODE", (task, _) => task.Node ?? ""),
             new("DESIRED STATE", (task, _) => $"{task.Desired}"),
-            new("CURRENT STATE", CurrentState),
-            new("ERROR", (task, cell) => cell.Cut(ErrorOf(task), 60)),
+            new("CURRENT STATE", FormatCurrentState),
+            new("ERROR", (task, cell) => cell.Truncate(FormatError(task), 60)),
             new("PORTS", (task, _) => string.Join(", ", task.Ports)),
             new("RESTARTS", (task, _) => $"{task.RestartCount}", IsWide: true),
             new("REVISION", (task, _) => $"{task.Revision}", IsWide: true),
             new("OVERRIDES", (task, _) => string.Join("; ", task.Overrides), IsWide: true),
             new("ADDRESSES", (task, _) => string.Join(", ", task.Observed.Addresses.Select(a => a.Address)), IsWide: true),
-            new("CONTAINER", (task, cell) => ContainerId(task, cell.IsFull), IsWide: true),
+            new("CONTAINER", (task, cell) => FormatContainerId(task, cell.IsFull), IsWide: true),
         ],
         new Dictionary<string, FilterKeyDefinition<TaskItem>>
         {
@@ -46,16 +46,16 @@ internal static class TaskTableDefinition
         if (byService != 0)
             return byService;
         var bySlot = a.Slot != b.Slot ? a.Slot.CompareTo(b.Slot) : a.Slot > 0 ? 0 : string.CompareOrdinal(a.Node, b.Node);
-        return bySlot != 0 ? bySlot : Rank(b).CompareTo(Rank(a));
+        return bySlot != 0 ? bySlot : GetSortKey(b).CompareTo(GetSortKey(a));
 
         // After a rollback the task that runs is older than those that failed. Tasks of one commit have the same time.
-        static (bool, DateTimeOffset, int, int) Rank(TaskItem task) => (task.Desired <= DesiredTaskState.Running, task.CreatedAt, task.Revision, task.RestartCount);
+        static (bool, DateTimeOffset, int, int) GetSortKey(TaskItem task) => (task.Desired <= DesiredTaskState.Running, task.CreatedAt, task.Revision, task.RestartCount);
     }
 
     private static bool IsOlder(TaskItem task, TaskItem? above) =>
         above is not null && above.ServiceId == task.ServiceId && above.Slot == task.Slot && (task.Slot > 0 || above.Node == task.Node);
 
-    private static string CurrentState(TaskItem task, TableCellContext<TaskItem> cell)
+    private static string FormatCurrentState(TaskItem task, TableCellContext<TaskItem> cell)
     {
         var state = char.ToUpperInvariant(task.State[0]) + task.State[1..];
         var health = task.Observed.State != TaskState.Running || task.LostAt is not null ? "" : task.Observed.IsPaused ? " (paused)" : task.Observed.Health switch
@@ -68,10 +68,10 @@ internal static class TaskTableDefinition
         };
         // Marked as in the list of services: the compose file alone does not tell what runs.
         var overridden = task.Overrides.Count > 0 ? " (overridden)" : "";
-        return $"{state}{health} {AgeFormatter.Ago(cell.Now, task.LostAt ?? task.Observed.StateSince)}{overridden}";
+        return $"{state}{health} {AgeFormatter.FormatAgo(cell.Now, task.LostAt ?? task.Observed.StateSince)}{overridden}";
     }
 
-    private static string ErrorOf(TaskItem task)
+    private static string FormatError(TaskItem task)
     {
         if (task.NodeProblem is { } problem)
             return $"{task.Node}: {problem}";
@@ -83,7 +83,7 @@ internal static class TaskTableDefinition
         return task.Observed.OomKilled ? "killed: out of memory" : task.Observed.ExitCode is { } code ? $"exit code {code}" : "";
     }
 
-    private static string ContainerId(TaskItem task, bool isFull)
+    private static string FormatContainerId(TaskItem task, bool isFull)
     {
         const int shown = 12;
         var id = task.Observed.ContainerId ?? "";

@@ -14,10 +14,10 @@ internal static class ServiceUsageTableDefinition
             new("SERVICE", (usage, _) => usage.Service),
             new("TASKS", (usage, _) => $"{usage.Tasks}"),
             new("CPU", (usage, _) => usage.Latest is { } latest ? $"{latest.CpuCores:0.0%}" : "-"),
-            new("MEMORY", (usage, _) => usage.Latest is { } latest ? ByteSizeFormatter.Text(latest.MemoryBytes) : "-"),
-            new("NET IO", (usage, _) => usage.Latest is { } latest ? ResourceUsageCellFormatter.Of(latest.ReceivedBytesPerSecond, latest.SentBytesPerSecond) : "-"),
-            new("DISK IO", (usage, _) => usage.Latest is { } latest ? ResourceUsageCellFormatter.Of(latest.ReadBytesPerSecond, latest.WrittenBytesPerSecond) : "-"),
-            new("CPU LAST HOUR", (usage, _) => ResourceUsageCellFormatter.Trend(usage.CpuLastHour)),
+            new("MEMORY", (usage, _) => usage.Latest is { } latest ? ByteSizeFormatter.Format(latest.MemoryBytes) : "-"),
+            new("NET IO", (usage, _) => usage.Latest is { } latest ? ResourceUsageCellFormatter.FormatRates(latest.ReceivedBytesPerSecond, latest.SentBytesPerSecond) : "-"),
+            new("DISK IO", (usage, _) => usage.Latest is { } latest ? ResourceUsageCellFormatter.FormatRates(latest.ReadBytesPerSecond, latest.WrittenBytesPerSecond) : "-"),
+            new("CPU LAST HOUR", (usage, _) => ResourceUsageCellFormatter.FormatTrend(usage.CpuLastHour)),
         ],
         new Dictionary<string, FilterKeyDefinition<ServiceResourceUsage>>
         {

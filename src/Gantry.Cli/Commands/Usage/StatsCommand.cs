@@ -13,18 +13,18 @@ internal static class StatsCommand
 
     public static Command Create(SharedArguments parts)
     {
-        var one = parts.Service();
+        var one = parts.CreateServiceArgument();
         var services = new Argument<string[]>(one.Name) { Description = "Only show these services (default: all running services)", Arity = ArgumentArity.ZeroOrMore };
         services.CompletionSources.AddRange(one.CompletionSources);
         var noStream = new Option<bool>("--no-stream") { Description = "Print the current values once and exit" };
-        return new Command("stats", "Show the resource usage of services, live and over the last hour").With(services, noStream).Shows(parts, canTruncate: false)
-            .Does(parts, async (session, ct) =>
+        return new Command("stats", "Show the resource usage of services, live and over the last hour").With(services, noStream).WithListOptions(parts, canTruncate: false)
+            .WithAction(parts, async (session, ct) =>
             {
                 var names = session.Get(services);
                 var named = new HashSet<string>();
-                var code = await PerObjectCommandRunner.DoAsync(session, names, async name =>
+                var code = await PerObjectCommandRunner.RunAsync(session, names, async name =>
                 {
-                    named.Add((await session.Api.GetAsync(ApiPathBuilder.Of("services", name), ApiJsonContext.Default.ServiceItem, ct)).Id.ToString());
+                    named.Add((await session.Api.GetAsync(ApiPathBuilder.Build("services", name), ApiJsonContext.Default.ServiceItem, ct)).Id.ToString());
                     return ExitCode.Ok;
                 }, ct);
                 if (names.Length > 0 && named.Count == 0)
@@ -33,7 +33,7 @@ internal static class StatsCommand
                     session,
                     ServiceUsageTableDefinition.Create() with { Scope = names.Length > 0 ? usage => named.Contains(usage.Id.ToString()) : usage => usage.Latest is not null },
                     session.Get(noStream) ? null : RefreshEvery,
-                    stop => session.Api.GetAsync(ApiPathBuilder.Of("usage", "services"), ApiJsonContext.Default.ListResponseServiceResourceUsage, stop),
+                    stop => session.Api.GetAsync(ApiPathBuilder.Build("usage", "services"), ApiJsonContext.Default.ListResponseServiceResourceUsage, stop),
                     _ => code,
                     ct);
             });

@@ -14,12 +14,12 @@ internal static class TaskUsageTableDefinition
             new("TASK", (usage, _) => usage.Task),
             new("NODE", (usage, _) => usage.Node),
             new("CPU", (usage, _) => $"{usage.CpuShare:0.0%}"),
-            new("MEMORY", (usage, _) => ByteSizeFormatter.Text(usage.MemoryBytes)),
-            new("LIMIT", (usage, _) => usage.MemoryLimitBytes == 0 ? "-" : ByteSizeFormatter.Text(usage.MemoryLimitBytes)),
-            new("MEMORY %", MemoryShare),
+            new("MEMORY", (usage, _) => ByteSizeFormatter.Format(usage.MemoryBytes)),
+            new("LIMIT", (usage, _) => usage.MemoryLimitBytes == 0 ? "-" : ByteSizeFormatter.Format(usage.MemoryLimitBytes)),
+            new("MEMORY %", FormatMemoryShare),
             new("PIDS", (usage, _) => $"{usage.Pids}"),
-            new("NET IO", (usage, _) => usage.Io is { } io ? ResourceUsageCellFormatter.Of(io.ReceivedBytesPerSecond, io.SentBytesPerSecond) : "-"),
-            new("DISK IO", (usage, _) => usage.Io is { } io ? ResourceUsageCellFormatter.Of(io.ReadBytesPerSecond, io.WrittenBytesPerSecond) : "-"),
+            new("NET IO", (usage, _) => usage.Io is { } io ? ResourceUsageCellFormatter.FormatRates(io.ReceivedBytesPerSecond, io.SentBytesPerSecond) : "-"),
+            new("DISK IO", (usage, _) => usage.Io is { } io ? ResourceUsageCellFormatter.FormatRates(io.ReadBytesPerSecond, io.WrittenBytesPerSecond) : "-"),
         ],
         new Dictionary<string, FilterKeyDefinition<TaskResourceUsage>>
         {
@@ -27,6 +27,6 @@ internal static class TaskUsageTableDefinition
             ["node"] = new(usage => [usage.Node]),
         });
 
-    private static string MemoryShare(TaskResourceUsage usage, TableCellContext<TaskResourceUsage> cell) =>
+    private static string FormatMemoryShare(TaskResourceUsage usage, TableCellContext<TaskResourceUsage> cell) =>
         usage.MemoryLimitBytes == 0 ? "-" : $"{(double)usage.MemoryBytes / usage.MemoryLimitBytes:0.0%}";
 }

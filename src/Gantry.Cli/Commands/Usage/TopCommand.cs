@@ -12,15 +12,15 @@ internal static class TopCommand
 
     public static Command Create(SharedArguments parts)
     {
-        var stack = SharedArguments.Optional(parts.Stack(), "Only show tasks of this stack");
-        var service = parts.OfService("Only show tasks of this service");
-        return new Command("top", "Show the resource usage of tasks").With(stack, service).Shows(parts, canWatch: true)
-            .Does(parts, (session, ct) => PollingListPrinter.RunAsync(
+        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Only show tasks of this stack");
+        var service = parts.CreateServiceFilter("Only show tasks of this service");
+        return new Command("top", "Show the resource usage of tasks").With(stack, service).WithListOptions(parts, canWatch: true)
+            .WithAction(parts, (session, ct) => PollingListPrinter.RunAsync(
                 session,
                 TaskUsageTableDefinition.Create(),
                 session.Get(session.Common.Watch) ? RefreshEvery : null,
                 stop => session.Api.GetAsync(
-                    ApiPathBuilder.With(ApiPathBuilder.Of("usage", "tasks"), ("stack", session.Get(stack)), ("service", session.Get(service))), ApiJsonContext.Default.ListResponseTaskResourceUsage, stop),
+                    ApiPathBuilder.With(ApiPathBuilder.Build("usage", "tasks"), ("stack", session.Get(stack)), ("service", session.Get(service))), ApiJsonContext.Default.ListResponseTaskResourceUsage, stop),
                 usage => PrintMissing(session.Printer, usage),
                 ct));
     }
@@ -29,7 +29,7 @@ internal static class TopCommand
     private static int PrintMissing(Printer printer, ListResponse<TaskResourceUsage> usage)
     {
         foreach (var part in usage.Missing ?? [])
-            printer.Error(new CliException(ExitCode.Error, $"Cannot show the resource usage of the tasks on {part.Node}: {part.Reason}"));
+            printer.WriteError(new CliException(ExitCode.Error, $"Cannot show the resource usage of the tasks on {part.Node}: {part.Reason}"));
         return (usage.Missing, usage.Items) switch
         {
             (null or [], _) => ExitCode.Ok,

@@ -22,42 +22,42 @@ internal static class CredentialCommands
     {
         var name = new Argument<string>("NAME") { Description = "Name that describes the purpose, for example ci" };
         var user = new Option<string?>("--user") { Description = "Create the credential for this user (default: you)", HelpName = "USER" };
-        var roles = UserCommands.Role("Limit the permissions to these roles (default: all roles of the user)");
+        var roles = UserCommands.CreateRoleOption("Limit the permissions to these roles (default: all roles of the user)");
         var ttl = new Option<string?>("--ttl") { Description = "Lifetime, 1m to 730d (default 90d)", HelpName = "DURATION" };
-        return new Command("create", description).With(name, user, roles, ttl, parts.Common.DryRun).Does(parts, async (session, ct) =>
+        return new Command("create", description).With(name, user, roles, ttl, parts.Common.DryRun).WithAction(parts, async (session, ct) =>
         {
             var life = session.Get(ttl) is { } text ? (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds) : CreateCredentialRequest.DefaultLifeSeconds;
-            var request = new CreateCredentialRequest(kind, session.Get(name), session.Get(user), UserCommands.RolesIn(session.All(roles)), life);
-            var made = await session.Api.CallAsync(ApiRequest.Post(session.ChangePath("credentials"), request, ApiJsonContext.Default.CreateCredentialRequest), ApiJsonContext.Default.NewCredential, ct);
-            session.Printer.Line(session.IsDryRun ? $"Would create {made.Credential.Name} for {made.Credential.User}, valid until {made.Credential.ExpiresAt:u}." : made.Text);
+            var request = new CreateCredentialRequest(kind, session.Get(name), session.Get(user), UserCommands.ParseRoles(session.GetAll(roles)), life);
+            var made = await session.Api.CallAsync(ApiRequest.Post(session.BuildChangePath("credentials"), request, ApiJsonContext.Default.CreateCredentialRequest), ApiJsonContext.Default.NewCredential, ct);
+            session.Printer.WriteLine(session.IsDryRun ? $"Would create {made.Credential.Name} for {made.Credential.User}, valid until {made.Credential.ExpiresAt:u}." : made.Text);
             return ExitCode.Ok;
         });
     }
 
-    private static Command CreateLs(SharedArguments parts) => SharedArguments.List("List your credentials: API tokens (sent with requests), access keys (sign requests) and browser sessions. Administrators see those of all users").Shows(parts, canWatch: true)
-        .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("credentials"), Tokens, ct));
+    private static Command CreateLs(SharedArguments parts) => SharedArguments.CreateListCommand("List your credentials: API tokens (sent with requests), access keys (sign requests) and browser sessions. Administrators see those of all users").WithListOptions(parts, canWatch: true)
+        .WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("credentials"), DefineTokenList, ct));
 
     private static Command CreateRevoke(SharedArguments parts)
     {
         var tokens = new Argument<string[]>("TOKEN") { Description = "ID, unique ID prefix or name of a token, key or session", Arity = ArgumentArity.OneOrMore };
         var command = new Command("revoke", "Revoke one or more API tokens, access keys or sessions. Open connections that use them are closed within seconds").With(tokens, parts.Common.DryRun);
         command.Aliases.Add("rm");
-        return command.Does(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "credentials", session.Get(tokens), token => $"Would revoke {token}.", ct));
+        return command.WithAction(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "credentials", session.Get(tokens), token => $"Would revoke {token}.", ct));
     }
 
-    private static ListCommandDefinition<UserCredentialItem> Tokens() => new(
+    private static ListCommandDefinition<UserCredentialItem> DefineTokenList() => new(
         new TableDefinition<UserCredentialItem>(
             ApiJsonContext.Default.UserCredentialItem,
             token => token.Id.ToString(),
             token => token.Id.ToString(),
             [
-                new("ID", (token, cell) => cell.Id(token.Id.ToString())),
-                new("NAME", (token, cell) => cell.Cut(token.Name, 40)),
+                new("ID", (token, cell) => cell.FormatId(token.Id.ToString())),
+                new("NAME", (token, cell) => cell.Truncate(token.Name, 40)),
                 new("USER", (token, _) => token.User),
                 new("KIND", (token, _) => token.Kind == CredentialKind.AccessKey ? "access key" : $"{token.Kind}".ToLowerInvariant()),
-                new("ROLES", (token, cell) => token.Roles.Count == 0 ? "all roles of the user" : cell.Cut(string.Join(", ", token.Roles), 40)),
-                new("LAST USED", (token, cell) => token.LastUsedAt is { } used ? AgeFormatter.Ago(cell.Now, used) : "never"),
-                new("EXPIRES", (token, cell) => token.ExpiresAt > cell.Now ? $"in {AgeFormatter.Text(token.ExpiresAt - cell.Now)}".ToLowerInvariant() : AgeFormatter.Ago(cell.Now, token.ExpiresAt)),
+                new("ROLES", (token, cell) => token.Roles.Count == 0 ? "all roles of the user" : cell.Truncate(string.Join(", ", token.Roles), 40)),
+                new("LAST USED", (token, cell) => token.LastUsedAt is { } used ? AgeFormatter.FormatAgo(cell.Now, used) : "never"),
+                new("EXPIRES", (token, cell) => token.ExpiresAt > cell.Now ? $"in {AgeFormatter.Format(token.ExpiresAt - cell.Now)}".ToLowerInvariant() : AgeFormatter.FormatAgo(cell.Now, token.ExpiresAt)),
             ],
             new Dictionary<string, FilterKeyDefinition<UserCredentialItem>>
             {

@@ -16,55 +16,55 @@ internal static class LoginCommands
         var user = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
         var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read the password from standard input" };
         var fingerprint = new Option<string?>("--ca-fingerprint") { Description = "SHA-256 fingerprint of the cluster's CA certificate, to trust a new server without a prompt", HelpName = "HEX" };
-        return new Command("login", "Log in to a cluster and make it the current context").With(address, user, passwordStdin, fingerprint).Does(parts, async (session, ct) =>
+        return new Command("login", "Log in to a cluster and make it the current context").With(address, user, passwordStdin, fingerprint).WithAction(parts, async (session, ct) =>
         {
-            var file = CliContextFile.Of(session.Environment.Variable);
-            var target = session.Get(address) is { } text ? ApiClientConfigurationResolver.Of(text, context: null, session.Environment.Variable) : session.Target;
+            var file = CliContextFile.FromEnvironment(session.Environment.Variable);
+            var target = session.Get(address) is { } text ? ApiClientConfigurationResolver.Resolve(text, context: null, session.Environment.Variable) : session.Target;
             if (target.Addresses[0] is not ApiAddress.Https server)
-                throw CliException.Usage($"No login is needed at {target.Addresses[0]}: everyone with access to this socket is an administrator.", "To log in to another server: gantry login https://HOST");
-            var authority = target.CertificateAuthority ?? await TrustAsync(session, server, session.Get(fingerprint), ct);
-            var name = session.Get(user) ?? await MissingArgumentPrompt.TextAsync(session, "Username: ", "--username NAME", ct);
+                throw CliException.CreateUsageError($"No login is needed at {target.Addresses[0]}: everyone with access to this socket is an administrator.", "To log in to another server: gantry login https://HOST");
+            var authority = target.CertificateAuthority ?? await EstablishTrustAsync(session, server, session.Get(fingerprint), ct);
+            var name = session.Get(user) ?? await MissingArgumentPrompt.ReadTextAsync(session, "Username: ", "--username NAME", ct);
             var password = session.Get(passwordStdin)
                 ? await session.Printer.ReadLineAsync(ct) ?? ""
-                : await MissingArgumentPrompt.SecretAsync(session, "Password: ", "--password-stdin", ct);
+                : await MissingArgumentPrompt.ReadSecretAsync(session, "Password: ", "--password-stdin", ct);
 
             var api = new ApiClient(new ApiClientConfiguration([server], Token: null, authority), session.Time);
             var made = await api.CallAsync(
-                ApiRequest.Post(ApiPathBuilder.Of("login"), new LoginRequest(name, password, Name: Environment.MachineName), ApiJsonContext.Default.LoginRequest), ApiJsonContext.Default.LoginResponse, ct);
+                ApiRequest.Post(ApiPathBuilder.Build("login"), new LoginRequest(name, password, Name: Environment.MachineName), ApiJsonContext.Default.LoginRequest), ApiJsonContext.Default.LoginResponse, ct);
             var contexts = file.Load();
             var known = contexts.Contexts.FirstOrDefault(c => c.Addresses.Contains($"{server}"));
             var context = new CliContextFileEntry(known?.Name ?? server.Host, known?.Addresses ?? [$"{server}"], made.Text, authority);
             file.Save(contexts.With(context) with { Current = context.Name });
-            session.Printer.Line($"Logged in to {server} as {made.Credential.User}. Current context is now {context.Name}.");
+            session.Printer.WriteLine($"Logged in to {server} as {made.Credential.User}. Current context is now {context.Name}.");
             if (target.IsTokenFromEnvironment)
-                session.Printer.Warning("GANTRY_TOKEN is set, and commands use that token instead of this login.");
+                session.Printer.WriteWarning("GANTRY_TOKEN is set, and commands use that token instead of this login.");
             return ExitCode.Ok;
         });
     }
 
     public static Command CreateLogout(SharedArguments parts) =>
-        new Command("logout", "Log out of the server: revoke the login token, and delete it from this machine").Does(parts, async (session, ct) =>
+        new Command("logout", "Log out of the server: revoke the login token, and delete it from this machine").WithAction(parts, async (session, ct) =>
         {
             var target = session.Target;
             if (target.Token is not { } token)
-                throw CliException.Usage($"You are not logged in to {target}.");
-            await session.Api.SendAsync(ApiRequest.Post(ApiPathBuilder.Of("logout")), ct);
-            var file = CliContextFile.Of(session.Environment.Variable);
+                throw CliException.CreateUsageError($"You are not logged in to {target}.");
+            await session.Api.SendAsync(ApiRequest.Post(ApiPathBuilder.Build("logout")), ct);
+            var file = CliContextFile.FromEnvironment(session.Environment.Variable);
             var contexts = file.Load();
             file.Save(contexts with { Contexts = [.. contexts.Contexts.Select(c => c.Token == token ? c with { Token = null } : c)] });
-            session.Printer.Line($"Logged out of {target}.");
+            session.Printer.WriteLine($"Logged out of {target}.");
             return ExitCode.Ok;
         });
 
     public static Command CreateUi(SharedArguments parts) =>
-        new Command("ui", "Print the address of the web UI. If there are no users yet, the address includes a code for creating the first user").Does(parts, async (session, ct) =>
+        new Command("ui", "Print the address of the web UI. If there are no users yet, the address includes a code for creating the first user").WithAction(parts, async (session, ct) =>
         {
-            var found = await session.Api.CallAsync(ApiRequest.Post(ApiPathBuilder.Of("first-user-code")), ApiJsonContext.Default.WebUiAccessResponse, ct);
-            session.Printer.Line(found.Code is null ? found.Address : $"{found.Address}#code={found.Code}");
+            var found = await session.Api.CallAsync(ApiRequest.Post(ApiPathBuilder.Build("first-user-code")), ApiJsonContext.Default.WebUiAccessResponse, ct);
+            session.Printer.WriteLine(found.Code is null ? found.Address : $"{found.Address}#code={found.Code}");
             return ExitCode.Ok;
         });
 
-    private static async Task<string> TrustAsync(CommandContext session, ApiAddress.Https server, string? expected, CancellationToken ct)
+    private static async Task<string> EstablishTrustAsync(CommandContext session, ApiAddress.Https server, string? expected, CancellationToken ct)
     {
         var authority = await new ServerConnector(new ApiClientConfiguration([server]), session.Time).ReadAuthorityAsync(server, ct);
         using var certificate = X509Certificate2.CreateFromPem(authority);
@@ -76,9 +76,9 @@ internal static class LoginCommands
                 : throw new CliException(ExitCode.Unreachable, $"The CA of {server} does not match --ca-fingerprint: its fingerprint is {found}.", "Run 'gantry ca inspect' on the server to see the correct fingerprint.");
         }
 
-        session.Printer.Line($"This machine does not trust {server} yet. The CA of its cluster has this fingerprint:");
-        session.Printer.Line($"  {found}");
-        var answer = await MissingArgumentPrompt.TextAsync(session, "Does it match the fingerprint that 'gantry ca inspect' shows on the server? [y/N] ", "--ca-fingerprint HEX", ct);
+        session.Printer.WriteLine($"This machine does not trust {server} yet. The CA of its cluster has this fingerprint:");
+        session.Printer.WriteLine($"  {found}");
+        var answer = await MissingArgumentPrompt.ReadTextAsync(session, "Does it match the fingerprint that 'gantry ca inspect' shows on the server? [y/N] ", "--ca-fingerprint HEX", ct);
         return answer.Trim().ToLowerInvariant() is "y" or "yes" ? authority : throw new CliException(ExitCode.Unreachable, "Not logged in.", "Nothing was sent.");
     }
 }

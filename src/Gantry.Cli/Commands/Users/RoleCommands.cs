@@ -11,49 +11,49 @@ internal static class RoleCommands
 {
     public static Command Create(SharedArguments parts) => new Command("role", "Show the roles, what they permit, and which users have them").With(CreateLs(parts), CreateInspect(parts));
 
-    private static Command CreateLs(SharedArguments parts) => SharedArguments.List("List roles and the users who have them").Shows(parts)
-        .Does(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Of("roles"), Roles, ct));
+    private static Command CreateLs(SharedArguments parts) => SharedArguments.CreateListCommand("List roles and the users who have them").WithListOptions(parts)
+        .WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("roles"), DefineRoleList, ct));
 
     private static Command CreateInspect(SharedArguments parts)
     {
         var name = new Argument<string>("ROLE") { Description = "Role: viewer, deployer, operator or admin", CompletionSources = { "viewer", "deployer", "operator", "admin" } };
-        return new Command("inspect", "Show all permissions of a role").With(name, parts.Common.Output, parts.Common.Format).Does(parts, async (session, ct) =>
+        return new Command("inspect", "Show all permissions of a role").With(name, parts.Common.Output, parts.Common.Format).WithAction(parts, async (session, ct) =>
         {
-            var form = session.DocumentForm();
-            var role = await session.Api.GetAsync(ApiPathBuilder.Of("roles", session.Get(name)), ApiJsonContext.Default.UserRoleItem, ct);
-            session.PrintDocument(form, role, RoleGrant.NameOf(role.Name), static () => ApiJsonContext.Default.UserRoleItem, r => Print(session, r));
+            var form = session.GetDocumentFormat();
+            var role = await session.Api.GetAsync(ApiPathBuilder.Build("roles", session.Get(name)), ApiJsonContext.Default.UserRoleItem, ct);
+            session.PrintDocument(form, role, RoleGrant.FormatRole(role.Name), static () => ApiJsonContext.Default.UserRoleItem, r => Print(session, r));
             return ExitCode.Ok;
         });
     }
 
     private static void Print(CommandContext session, UserRoleItem role)
     {
-        session.Printer.Line($"role {RoleGrant.NameOf(role.Name)}");
-        session.Printer.Line($"assigned to {(role.Holders.Count == 0 ? "nobody" : HoldersText(role))}");
-        session.Printer.Line();
+        session.Printer.WriteLine($"role {RoleGrant.FormatRole(role.Name)}");
+        session.Printer.WriteLine($"assigned to {(role.Holders.Count == 0 ? "nobody" : FormatHolders(role))}");
+        session.Printer.WriteLine();
         var table = new TextTable(["ROUTE", "SINCE", "ACTION"]);
         foreach (var action in role.Actions)
-            table.Add([action.Route, RoleGrant.NameOf(action.Since), action.Summary]);
-        foreach (var line in table.Lines())
-            session.Printer.Line(line);
+            table.Add([action.Route, RoleGrant.FormatRole(action.Since), action.Summary]);
+        foreach (var line in table.FormatLines())
+            session.Printer.WriteLine(line);
     }
 
-    private static string HoldersText(UserRoleItem role) => string.Join(", ", role.Holders.Select(h =>
+    private static string FormatHolders(UserRoleItem role) => string.Join(", ", role.Holders.Select(h =>
         $"{h.User}{(h.Stack is { } stack ? $" in {stack}" : "")}{(h.Group is { } group ? $" through {group}" : "")}"));
 
-    private static ListCommandDefinition<UserRoleItem> Roles() => new(
+    private static ListCommandDefinition<UserRoleItem> DefineRoleList() => new(
         new TableDefinition<UserRoleItem>(
             ApiJsonContext.Default.UserRoleItem,
-            role => RoleGrant.NameOf(role.Name),
-            role => RoleGrant.NameOf(role.Name),
+            role => RoleGrant.FormatRole(role.Name),
+            role => RoleGrant.FormatRole(role.Name),
             [
-                new("NAME", (role, _) => RoleGrant.NameOf(role.Name)),
+                new("NAME", (role, _) => RoleGrant.FormatRole(role.Name)),
                 new("PERMITS", (role, _) => role.Summary),
-                new("USERS", (role, cell) => cell.Cut(HoldersText(role), 60)),
+                new("USERS", (role, cell) => cell.Truncate(FormatHolders(role), 60)),
             ],
             new Dictionary<string, FilterKeyDefinition<UserRoleItem>>
             {
-                ["name"] = new(role => [RoleGrant.NameOf(role.Name)]),
+                ["name"] = new(role => [RoleGrant.FormatRole(role.Name)]),
                 ["user"] = new(role => role.Holders.Select(h => h.User)),
             }),
         ApiJsonContext.Default.ListResponseUserRoleItem);

@@ -10,47 +10,47 @@ internal static class VolumeBackupCommands
 {
     public static Command CreateBackup(SharedArguments parts)
     {
-        var (volume, file) = (parts.Volume(), FileOf("File to write, s3://BUCKET/KEY, or - for standard output (default: VOLUME.tar)"));
-        var endpoint = EndpointOption();
-        var node = parts.OfNode("Node to read the volume from (default: the one with the current data)");
+        var (volume, file) = (parts.CreateVolumeArgument(), CreateFileArgument("File to write, s3://BUCKET/KEY, or - for standard output (default: VOLUME.tar)"));
+        var endpoint = CreateEndpointOption();
+        var node = parts.CreateNodeFilter("Node to read the volume from (default: the one with the current data)");
         var pause = new Option<bool>("--pause") { Description = "Pause the containers that use the volume during the backup" };
         var command = new Command("backup", "Save the content of a volume as a tar file with a checksum. Files that are written during the backup may be incomplete; use --pause to prevent this. "
             + "To back up a database, stop it first or use its own dump command");
-        return command.With(volume, file, node, pause, endpoint, parts.Common.Silent).Does(parts, async (session, ct) =>
+        return command.With(volume, file, node, pause, endpoint, parts.Common.Silent).WithAction(parts, async (session, ct) =>
         {
             var name = session.Get(volume);
             var place = new BackupLocation(session.Get(file) ?? $"{name}.tar", session.Get(endpoint), session.Environment);
             await place.WriteAsync(to => new VolumeBackupClient(session.Api).BackUpAsync(name, session.Get(node), session.Get(pause), to, ct), ct);
             if (!session.Get(parts.Common.Silent))
-                session.Printer.Note($"Saved volume {name} to {place}.");
+                session.Printer.WriteNote($"Saved volume {name} to {place}.");
             return ExitCode.Ok;
         });
     }
 
     public static Command CreateRestore(SharedArguments parts)
     {
-        var (volume, file) = (parts.Volume(), FileOf("Backup to read: a file, s3://BUCKET/KEY, or - for standard input (default: VOLUME.tar)"));
-        var endpoint = EndpointOption();
-        var node = parts.OfNode("Node to write the volume to (default: the one with the current data). On another node, the result is a stale copy that no service uses");
+        var (volume, file) = (parts.CreateVolumeArgument(), CreateFileArgument("Backup to read: a file, s3://BUCKET/KEY, or - for standard input (default: VOLUME.tar)"));
+        var endpoint = CreateEndpointOption();
+        var node = parts.CreateNodeFilter("Node to write the volume to (default: the one with the current data). On another node, the result is a stale copy that no service uses");
         var use = new Option<bool>("--use") { Description = "Make the restored copy the current one, like 'gantry volume use'" };
         var force = new Option<bool>("--force") { Description = "Stop the services that use the volume, and start them again after the restore" };
         var command = new Command("restore", "Replace the content of a volume with a backup. If the backup is damaged, nothing is changed");
-        return command.With(volume, file, node, endpoint, force, use, parts.Common.Yes, parts.Common.Silent).Does(parts, async (session, ct) =>
+        return command.With(volume, file, node, endpoint, force, use, parts.Common.Yes, parts.Common.Silent).WithAction(parts, async (session, ct) =>
         {
             var name = session.Get(volume);
             var place = new BackupLocation(session.Get(file) ?? $"{name}.tar", session.Get(endpoint), session.Environment);
             await using var from = await place.OpenAsync(ct);
-            if (!session.Get(parts.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, $"Replace all data in volume {name}{(session.Get(node) is { } on ? $" on node {on}" : "")}?", ct))
+            if (!session.Get(parts.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(session, preview: null, $"Replace all data in volume {name}{(session.Get(node) is { } on ? $" on node {on}" : "")}?", ct))
                 return ExitCode.Error;
             var result = await new VolumeBackupClient(session.Api).RestoreAsync(name, session.Get(node), session.Get(force), from, ct);
             if (result.Warning is { } warning)
-                session.Printer.Warning(warning);
+                session.Printer.WriteWarning(warning);
             if (session.Get(use))
                 await VolumeHomeCommands.UseAsync(session, name, result.Node ?? "", ct);
             if (session.Get(use) || session.Get(force))
                 await new VolumeServiceMonitor(session, name, result.Node ?? "").WaitAsync(ct);
             if (!session.Get(parts.Common.Silent))
-                session.Printer.Note(DescribeRestore(name, result, session.Get(use)));
+                session.Printer.WriteNote(DescribeRestore(name, result, session.Get(use)));
             return ExitCode.Ok;
         });
     }
@@ -61,11 +61,11 @@ internal static class VolumeBackupCommands
             : result.IsStale ? $" This copy is stale: no service uses it. To make it the current one, run: gantry volume use {volume} --node {result.Node}"
             : "");
 
-    private static Option<string?> EndpointOption() => new("--endpoint-url")
+    private static Option<string?> CreateEndpointOption() => new("--endpoint-url")
     {
         Description = "URL of the S3 server, if it is not Amazon S3 (default: AWS_ENDPOINT_URL). Set the access key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
         HelpName = "URL",
     };
 
-    private static Argument<string?> FileOf(string description) => new("FILE") { Description = description, Arity = ArgumentArity.ZeroOrOne };
+    private static Argument<string?> CreateFileArgument(string description) => new("FILE") { Description = description, Arity = ArgumentArity.ZeroOrOne };
 }

@@ -21,7 +21,7 @@ internal static class VolumeCommands
             VolumeRemovalCommands.CreatePrune(parts));
 
     /// <param name="isMeasured">With sizes.</param>
-    private static ListCommandDefinition<VolumeItem> Listing(bool isMeasured) => new(
+    private static ListCommandDefinition<VolumeItem> DefineList(bool isMeasured) => new(
         new TableDefinition<VolumeItem>(
             ApiJsonContext.Default.VolumeItem,
             volume => volume.Name,
@@ -30,7 +30,7 @@ internal static class VolumeCommands
                 new("NAME", (volume, _) => volume.Name),
                 new("DRIVER", (volume, _) => volume.Driver),
                 new("STACK", (volume, _) => volume.Stack ?? ""),
-                .. isMeasured ? [new ListTableColumn<VolumeItem>("SIZE", (volume, _) => volume.Bytes is { } bytes ? ByteSizeFormatter.Text(bytes) : "-")] : Array.Empty<ListTableColumn<VolumeItem>>(),
+                .. isMeasured ? [new ListTableColumn<VolumeItem>("SIZE", (volume, _) => volume.Bytes is { } bytes ? ByteSizeFormatter.Format(bytes) : "-")] : Array.Empty<ListTableColumn<VolumeItem>>(),
                 new("NODES", (volume, _) => FormatNodes(volume)),
                 new("USED BY", (volume, _) => string.Join(", ", volume.UsedBy)),
             ],
@@ -54,29 +54,29 @@ internal static class VolumeCommands
 
     private static Command CreateLs(SharedArguments parts)
     {
-        var size = SizeOption();
-        return SharedArguments.List("List volumes").Shows(parts, canWatch: true).With(size).Does(parts, (session, ct) => session.Get(size)
+        var size = CreateSizeOption();
+        return SharedArguments.CreateListCommand("List volumes").WithListOptions(parts, canWatch: true).With(size).WithAction(parts, (session, ct) => session.Get(size)
             ? ListSizesAsync(session, ct)
-            : session.ListAsync(ApiPathBuilder.Of("volumes"), () => Listing(isMeasured: false), ct));
+            : session.ListAsync(ApiPathBuilder.Build("volumes"), () => DefineList(isMeasured: false), ct));
     }
 
     private static async Task<int> ListSizesAsync(CommandContext session, CancellationToken ct)
     {
-        var (shape, type, _) = Listing(isMeasured: true);
-        var view = session.View(shape);
+        var (shape, type, _) = DefineList(isMeasured: true);
+        var view = session.CreateListPrinter(shape);
         var withSize = await MeasureAsync(session, ct);
-        var list = await session.Api.GetAsync(ApiPathBuilder.Of("volumes"), type, ct);
+        var list = await session.Api.GetAsync(ApiPathBuilder.Build("volumes"), type, ct);
         view.Print(list with { Items = [.. list.Items.Select(withSize)] });
         return ExitCode.Ok;
     }
 
     private static async Task<int> InspectSizesAsync(CommandContext session, IReadOnlyList<string> names, CancellationToken ct)
     {
-        var view = session.View(Listing(isMeasured: true).Shape, new OutputFormat.Json());
+        var view = session.CreateListPrinter(DefineList(isMeasured: true).Shape, new OutputFormat.Json());
         var withSize = await MeasureAsync(session, ct);
-        return await PerObjectCommandRunner.DoAsync(session, names, async name =>
+        return await PerObjectCommandRunner.RunAsync(session, names, async name =>
         {
-            view.PrintOne(withSize(await session.Api.GetAsync(ApiPathBuilder.Of("volumes", name), ApiJsonContext.Default.VolumeItem, ct)));
+            view.PrintOne(withSize(await session.Api.GetAsync(ApiPathBuilder.Build("volumes", name), ApiJsonContext.Default.VolumeItem, ct)));
             return ExitCode.Ok;
         }, ct);
     }
@@ -85,17 +85,17 @@ internal static class VolumeCommands
     private static async Task<Func<VolumeItem, VolumeItem>> MeasureAsync(CommandContext session, CancellationToken ct)
     {
         if (session.Get(session.Common.Watch))
-            throw CliException.Usage("--size measures the volumes once and cannot be used with --watch.");
+            throw CliException.CreateUsageError("--size measures the volumes once and cannot be used with --watch.");
         var uses = (await VolumeRemovalCommands.UsesAsync(session, isMeasured: true, ct)).Where(u => u.Bytes >= 0).ToLookup(u => u.Name, u => u.Bytes);
         return volume => volume with { Bytes = uses.Contains(volume.Name) ? uses[volume.Name].Sum() : null };
     }
 
-    private static Option<bool> SizeOption() => new("--size", "-s") { Description = "Show sizes. Docker has to read all files in the volumes for this, which can take minutes" };
+    private static Option<bool> CreateSizeOption() => new("--size", "-s") { Description = "Show sizes. Docker has to read all files in the volumes for this, which can take minutes" };
 
     private static Command CreateInspect(SharedArguments parts)
     {
-        var (volumes, size) = (SharedArguments.Several(parts.Volume()), SizeOption());
-        return new Command("inspect", "Show details of one or more volumes").With(volumes, size).Inspects(parts)
-            .Does(parts, (session, ct) => session.Get(size) ? InspectSizesAsync(session, session.Get(volumes), ct) : session.InspectAsync("volumes", session.Get(volumes), () => Listing(isMeasured: false), ApiJsonContext.Default.VolumeItem, ct));
+        var (volumes, size) = (SharedArguments.ToVariadic(parts.CreateVolumeArgument()), CreateSizeOption());
+        return new Command("inspect", "Show details of one or more volumes").With(volumes, size).WithInspectOptions(parts)
+            .WithAction(parts, (session, ct) => session.Get(size) ? InspectSizesAsync(session, session.Get(volumes), ct) : session.InspectAsync("volumes", session.Get(volumes), () => DefineList(isMeasured: false), ApiJsonContext.Default.VolumeItem, ct));
     }
 }

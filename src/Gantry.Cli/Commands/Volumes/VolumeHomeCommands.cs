@@ -10,14 +10,14 @@ internal static class VolumeHomeCommands
 {
     public static Command CreateUse(SharedArguments parts)
     {
-        var volume = parts.Volume();
-        var node = parts.OfNode("Node whose copy becomes the current one");
-        var from = parts.NodeOption("--from", "Node whose copy it replaces, if the volume has separate data on several nodes");
+        var volume = parts.CreateVolumeArgument();
+        var node = parts.CreateNodeFilter("Node whose copy becomes the current one");
+        var from = parts.CreateNodeOption("--from", "Node whose copy it replaces, if the volume has separate data on several nodes");
         var command = new Command("use", "Make the copy of a volume on one node the current one, without copying any data. Its services restart on that node");
-        return command.With(volume, node, from, parts.Common.Yes, parts.Common.DryRun).Does(parts, (session, ct) =>
+        return command.With(volume, node, from, parts.Common.Yes, parts.Common.DryRun).WithAction(parts, (session, ct) =>
         {
             var name = session.Get(volume);
-            var request = new VolumeUseRequest(session.Get(node) ?? throw CliException.Usage("Specify the node whose copy to use with --node."), session.Get(from));
+            var request = new VolumeUseRequest(session.Get(node) ?? throw CliException.CreateUsageError("Specify the node whose copy to use with --node."), session.Get(from));
             return ChangeAsync(
                 session,
                 dryRun => CreateUseRequest(name, request, dryRun),
@@ -30,10 +30,10 @@ internal static class VolumeHomeCommands
 
     public static Command CreateReset(SharedArguments parts)
     {
-        var volume = parts.Volume();
-        var node = parts.OfNode("Only give up the data of this node, if the volume has separate data on several nodes");
+        var volume = parts.CreateVolumeArgument();
+        var node = parts.CreateNodeFilter("Only give up the data of this node, if the volume has separate data on several nodes");
         var command = new Command("reset", "Give up the lost data of a volume, so that its services start with an empty one. Remaining copies are kept as stale copies");
-        return command.With(volume, node, parts.Common.Yes, parts.Common.DryRun).Does(parts, (session, ct) =>
+        return command.With(volume, node, parts.Common.Yes, parts.Common.DryRun).WithAction(parts, (session, ct) =>
         {
             var name = session.Get(volume);
             return ChangeAsync(
@@ -56,12 +56,12 @@ internal static class VolumeHomeCommands
     {
         foreach (var volume in preview.Plan.Volumes.Where(v => v.Candidates.Count > 0))
         {
-            session.Printer.Line(preview.Warnings.FirstOrDefault(w => w.StartsWith($"Volume {volume.Name} exists", StringComparison.Ordinal))?.Split(" Choose one")[0] ?? volume.Note ?? "");
-            session.Printer.Raw($"Which node's copy of {volume.Name} should be used? [{string.Join('/', volume.Candidates)}] ");
+            session.Printer.WriteLine(preview.Warnings.FirstOrDefault(w => w.StartsWith($"Volume {volume.Name} exists", StringComparison.Ordinal))?.Split(" Choose one")[0] ?? volume.Note ?? "");
+            session.Printer.WriteRaw($"Which node's copy of {volume.Name} should be used? [{string.Join('/', volume.Candidates)}] ");
             session.Printer.Flush();
             if ((await session.Printer.ReadLineAsync(ct))?.Trim() is not { } node || !volume.Candidates.Contains(node))
             {
-                session.Printer.Note("Cancelled. The stack was not deployed.");
+                session.Printer.WriteNote("Cancelled. The stack was not deployed.");
                 return false;
             }
 
@@ -75,7 +75,7 @@ internal static class VolumeHomeCommands
         ApiRequest.Post(GetPath(volume, "use", isDryRun), request, ApiJsonContext.Default.VolumeUseRequest);
 
     private static string GetPath(string volume, string action, bool isDryRun) =>
-        ApiPathBuilder.With(ApiPathBuilder.Of("volumes", volume, action), ("dryRun", ApiPathBuilder.Flag(isDryRun)));
+        ApiPathBuilder.With(ApiPathBuilder.Build("volumes", volume, action), ("dryRun", ApiPathBuilder.FormatFlag(isDryRun)));
 
     /// <param name="createRequest">Its argument says whether the request is a dry run.</param>
     private static async Task<int> ChangeAsync(
@@ -85,14 +85,14 @@ internal static class VolumeHomeCommands
         await session.Api.SendAsync(createRequest(true), ct);
         if (!session.IsDryRun)
         {
-            if (!session.Get(session.Common.Yes) && !await ConfirmationPrompt.OfAsync(session, preview: null, question, ct))
+            if (!session.Get(session.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(session, preview: null, question, ct))
                 return ExitCode.Error;
             await session.Api.SendAsync(createRequest(false), ct);
             if (monitor is not null)
                 await monitor.WaitAsync(ct);
         }
 
-        session.Printer.Line(result);
+        session.Printer.WriteLine(result);
         return ExitCode.Ok;
     }
 }

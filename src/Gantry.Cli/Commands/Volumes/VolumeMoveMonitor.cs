@@ -27,14 +27,14 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
             var item = await WaitForEndAsync(ct);
             if (item.Move is not { Phase: VolumeMovePhase.Succeeded, Message: { } message })
                 throw new CliException(ExitCode.Error, item.Move?.Message ?? "", $"To try again: gantry volume move {volume} --to {move.To}");
-            session.Printer.Line(message);
+            session.Printer.WriteLine(message);
             session.Printer.Flush();
             await new VolumeServiceMonitor(session, volume, move.To).WaitAsync(ct);
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            session.Printer.Note($"The move continues. Follow it with: gantry volume move {volume} --to {move.To}; cancel it with: gantry volume move {volume} --cancel");
+            session.Printer.WriteNote($"The move continues. Follow it with: gantry volume move {volume} --to {move.To}; cancel it with: gantry volume move {volume} --cancel");
             return ExitCode.Interrupted;
         }
     }
@@ -57,7 +57,7 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
         finally
         {
             if (_hasBar)
-                session.Printer.Line();
+                session.Printer.WriteLine();
         }
     }
 
@@ -68,7 +68,7 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
         {
             try
             {
-                return await session.Api.GetAsync(ApiPathBuilder.Of("volumes", volume), ApiJsonContext.Default.VolumeItem, ct);
+                return await session.Api.GetAsync(ApiPathBuilder.Build("volumes", volume), ApiJsonContext.Default.VolumeItem, ct);
             }
             catch (CliException ex) when (ex.ExitCode == ExitCode.Unreachable)
             {
@@ -82,7 +82,7 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
     {
         if (current.Phase != _shownPhase && Describe(current.Phase) is { } text)
         {
-            session.Printer.Line(_hasBar ? $"\n{text}" : text);
+            session.Printer.WriteLine(_hasBar ? $"\n{text}" : text);
             (_shownPhase, _hasBar) = (current.Phase, false);
         }
 
@@ -90,7 +90,7 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
         {
             var copied = Math.Min(current.CopiedBytes, current.TotalBytes);
             var bar = new string('=', (int)(BarWidth * copied / current.TotalBytes)).PadRight(BarWidth);
-            session.Printer.Raw($"\r[{bar}] {ByteSizeFormatter.Text(copied)} of {ByteSizeFormatter.Text(current.TotalBytes)}   ");
+            session.Printer.WriteRaw($"\r[{bar}] {ByteSizeFormatter.Format(copied)} of {ByteSizeFormatter.Format(current.TotalBytes)}   ");
             _hasBar = true;
         }
 

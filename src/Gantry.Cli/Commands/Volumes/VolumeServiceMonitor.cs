@@ -18,7 +18,7 @@ internal sealed class VolumeServiceMonitor(CommandContext session, string volume
     public async Task WaitAsync(CancellationToken ct)
     {
         var started = session.Time.GetTimestamp();
-        var volumes = await session.Api.GetAsync(ApiPathBuilder.Of("volumes"), ApiJsonContext.Default.ListResponseVolumeItem, ct);
+        var volumes = await session.Api.GetAsync(ApiPathBuilder.Build("volumes"), ApiJsonContext.Default.ListResponseVolumeItem, ct);
         foreach (var service in volumes.Items.Where(item => item.Name == volume).SelectMany(item => item.UsedBy))
         {
             // The server needs a moment between two steps, such as the end of a task and the placement of the next.
@@ -36,7 +36,7 @@ internal sealed class VolumeServiceMonitor(CommandContext session, string volume
             }
 
             if ((await GetTasksAsync(service, ct)).Any(task => task is { Node: null, Desired: <= DesiredTaskState.Running }))
-                session.Printer.Warning($"Service {service} has a task that is not running. To see why: gantry explain {service}");
+                session.Printer.WriteWarning($"Service {service} has a task that is not running. To see why: gantry explain {service}");
         }
     }
 
@@ -47,7 +47,7 @@ internal sealed class VolumeServiceMonitor(CommandContext session, string volume
 
     private async Task<IEnumerable<TaskItem>> GetTasksAsync(string service, CancellationToken ct)
     {
-        var path = ApiPathBuilder.With(ApiPathBuilder.Of("tasks"), ("service", service), ("all", "true"));
+        var path = ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", service), ("all", "true"));
         var tasks = await session.Api.GetAsync(path, ApiJsonContext.Default.ListResponseTaskItem, ct);
         return tasks.Items.Where(task => task is { Observed.State: <= TaskState.Running, LostAt: null });
     }

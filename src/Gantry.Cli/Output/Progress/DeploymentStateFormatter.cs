@@ -6,16 +6,16 @@ namespace Gantry.Cli.Output.Progress;
 internal static class DeploymentStateFormatter
 {
     /// <summary><c>2/3 running, 1 old: waits for …</c></summary>
-    public static string Of(ServiceDeploymentProgress service)
+    public static string FormatProgress(ServiceDeploymentProgress service)
     {
-        if (EndOf(service) is { } end)
+        if (FormatFinalState(service) is { } end)
             return end;
         var blocked = service is { Blocked: { } reason, State: not DeploymentState.Succeeded } ? $": {reason}" : "";
-        return $"{service.Done}/{service.Wanted} {StateAndLosses(service)}{blocked}";
+        return $"{service.Done}/{service.Wanted} {FormatStateAndLosses(service)}{blocked}";
     }
 
     /// <returns>For a service that should have no tasks: its state, because there is nothing to count. Otherwise null.</returns>
-    public static string? EndOf(ServiceDeploymentProgress service) => (service.Wanted, service.State) switch
+    public static string? FormatFinalState(ServiceDeploymentProgress service) => (service.Wanted, service.State) switch
     {
         _ when service.IsScheduled => "scheduled",
         (0, DeploymentState.Running) => "stopping",
@@ -24,7 +24,7 @@ internal static class DeploymentStateFormatter
     };
 
     /// <summary><c>failed, 2 old still running, 1 failure</c></summary>
-    public static string StateAndLosses(ServiceDeploymentProgress service)
+    public static string FormatStateAndLosses(ServiceDeploymentProgress service)
     {
         var old = service.Old > 0 ? $", {service.Old} old still running" : "";
         var failures = service.Failures switch
@@ -33,10 +33,10 @@ internal static class DeploymentStateFormatter
             1 => ", 1 failure",
             _ => $", {service.Failures} failures",
         };
-        return StateOf(service.State) + old + failures;
+        return FormatState(service.State) + old + failures;
     }
 
-    public static string StateOf(DeploymentState state) => state switch
+    public static string FormatState(DeploymentState state) => state switch
     {
         DeploymentState.Running => "in progress",
         DeploymentState.Succeeded => "done",
@@ -47,20 +47,20 @@ internal static class DeploymentStateFormatter
     };
 
     /// <summary><c>shop_web scaled to 3 in 4.2s</c>, <c>shop: removal failed after 3.0s</c></summary>
-    public static string End(Deployment deployment)
+    public static string FormatOutcome(Deployment deployment)
     {
-        var took = deployment.FinishedAt is { } finished ? AgeFormatter.Short(finished - deployment.CreatedAt) : null;
+        var took = deployment.FinishedAt is { } finished ? AgeFormatter.FormatShort(finished - deployment.CreatedAt) : null;
         return deployment.State == DeploymentState.Succeeded
-            ? $"{SubjectOf(deployment)} {DoneOf(deployment)}{(took is null ? "" : $" in {took}")}"
-            : $"{SubjectOf(deployment)}: {NounOf(deployment.Kind)} {StateOf(deployment.State)}{(took is null ? "" : $" after {took}")}";
+            ? $"{FormatSubject(deployment)} {FormatCompletion(deployment)}{(took is null ? "" : $" in {took}")}"
+            : $"{FormatSubject(deployment)}: {GetNoun(deployment.Kind)} {FormatState(deployment.State)}{(took is null ? "" : $" after {took}")}";
     }
 
     /// <summary>Name of the stack or service that it changes.</summary>
-    public static string SubjectOf(Deployment deployment) =>
+    public static string FormatSubject(Deployment deployment) =>
         deployment.Service is { } service ? $"{deployment.Stack}_{service}" : deployment.Stack;
 
     /// <summary>Name of this kind of change within a sentence.</summary>
-    public static string NounOf(DeploymentTrigger kind) => kind switch
+    public static string GetNoun(DeploymentTrigger kind) => kind switch
     {
         DeploymentTrigger.Remove => "removal",
         DeploymentTrigger.Stop => "stop",
@@ -73,7 +73,7 @@ internal static class DeploymentStateFormatter
         _ => throw new InvalidOperationException($"Unexpected type of deployment: {kind}."),
     };
 
-    private static string DoneOf(Deployment deployment) => deployment.Kind switch
+    private static string FormatCompletion(Deployment deployment) => deployment.Kind switch
     {
         DeploymentTrigger.Remove => "removed",
         DeploymentTrigger.Stop => "stopped",

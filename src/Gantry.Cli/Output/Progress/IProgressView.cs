@@ -13,5 +13,5 @@ internal interface IProgressView
     void Tick();
 
     /// <summary>Ends the view; further output is printed below it. Idempotent.</summary>
-    void Leave();
+    void Finish();
 }

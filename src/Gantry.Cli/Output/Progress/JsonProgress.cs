@@ -10,7 +10,7 @@ internal sealed class JsonProgress(Printer printer) : IProgressView
 
     public void Show(Deployment deployment)
     {
-        printer.Line(JsonFormatter.Of(deployment, ApiJsonContext.Default.Deployment, isIndented: false));
+        printer.WriteLine(JsonFormatter.Format(deployment, ApiJsonContext.Default.Deployment, isIndented: false));
         printer.Flush();
     }
 
@@ -18,7 +18,7 @@ internal sealed class JsonProgress(Printer printer) : IProgressView
     {
     }
 
-    public void Leave()
+    public void Finish()
     {
     }
 }

@@ -14,7 +14,7 @@ internal sealed class LineProgress(Printer printer) : IProgressView
     {
         foreach (var service in deployment.Services)
         {
-            var text = $"{deployment.Stack}_{service.Service} {DeploymentStateFormatter.Of(service)}";
+            var text = $"{deployment.Stack}_{service.Service} {DeploymentStateFormatter.FormatProgress(service)}";
             if (_shown.GetValueOrDefault(service.Service) == text)
                 continue;
             _shown[service.Service] = text;
@@ -24,18 +24,18 @@ internal sealed class LineProgress(Printer printer) : IProgressView
         if (deployment.State == DeploymentState.Running || _hasEnded)
             return;
         _hasEnded = true;
-        Print(DeploymentStateFormatter.End(deployment));
+        Print(DeploymentStateFormatter.FormatOutcome(deployment));
     }
 
     public void Tick()
     {
     }
 
-    public void Leave() => printer.Flush();
+    public void Finish() => printer.Flush();
 
     private void Print(string text)
     {
-        printer.Line($"{printer.Environment.Time.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ssZ} {TerminalTextSanitizer.Of(text)}");
+        printer.WriteLine($"{printer.Environment.Time.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ssZ} {TerminalTextSanitizer.Sanitize(text)}");
         printer.Flush();
     }
 }

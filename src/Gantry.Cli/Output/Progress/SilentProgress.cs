@@ -15,7 +15,7 @@ internal sealed class SilentProgress : IProgressView
     {
     }
 
-    public void Leave()
+    public void Finish()
     {
     }
 }

@@ -25,7 +25,7 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
 
     public void Tick() => Draw();
 
-    public void Leave()
+    public void Finish()
     {
         _drawnLines = 0;
         _last = null;
@@ -36,7 +36,7 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
     {
         if (_last is null)
             return;
-        var lines = Lines(_last);
+        var lines = RenderLines(_last);
         var text = new StringBuilder();
         if (_drawnLines > 0)
             text.Append($"\e[{_drawnLines}A");
@@ -46,11 +46,11 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
         // Clears the rest of the previous drawing.
         text.Append("\e[J");
         _drawnLines = lines.Count;
-        printer.Raw(text.ToString());
+        printer.WriteRaw(text.ToString());
         printer.Flush();
     }
 
-    private List<string> Lines(Deployment deployment)
+    private List<string> RenderLines(Deployment deployment)
     {
         var width = Math.Max(20, printer.Environment.Columns() - 1);
         var shown = deployment.Services.OrderBy(s => s.State == DeploymentState.Succeeded).Take(MaxServices)
@@ -59,29 +59,29 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
         var lines = new List<string>();
         foreach (var service in shown)
         {
-            var end = DeploymentStateFormatter.EndOf(service);
-            var count = end is null ? $"{service.Done}/{service.Wanted} {Bar(service)} " : "";
-            lines.Add(Fit($"{service.Service.PadRight(names)}  {count}", end ?? DeploymentStateFormatter.StateAndLosses(service), width, ColourOf(service.State)));
+            var end = DeploymentStateFormatter.FormatFinalState(service);
+            var count = end is null ? $"{service.Done}/{service.Wanted} {RenderBar(service)} " : "";
+            lines.Add(FitToWidth($"{service.Service.PadRight(names)}  {count}", end ?? DeploymentStateFormatter.FormatStateAndLosses(service), width, GetColour(service.State)));
             if (service is { Blocked: { } blocked, State: not DeploymentState.Succeeded })
-                lines.Add(Fit("  ", TerminalTextSanitizer.Of(blocked), width, Colour.Yellow));
+                lines.Add(FitToWidth("  ", TerminalTextSanitizer.Sanitize(blocked), width, Colour.Yellow));
         }
 
         if (shown.Count < deployment.Services.Count)
             lines.Add($"and {deployment.Services.Count - shown.Count} more");
         lines.Add(deployment.State == DeploymentState.Running
-            ? $"{AgeFormatter.Short(printer.Environment.Time.GetElapsedTime(_start))}"
-            : Fit("", DeploymentStateFormatter.End(deployment), width, ColourOf(deployment.State)));
+            ? $"{AgeFormatter.FormatShort(printer.Environment.Time.GetElapsedTime(_start))}"
+            : FitToWidth("", DeploymentStateFormatter.FormatOutcome(deployment), width, GetColour(deployment.State)));
         return lines;
     }
 
-    private static string Bar(ServiceDeploymentProgress service)
+    private static string RenderBar(ServiceDeploymentProgress service)
     {
         var isDone = service.Wanted == 0 || service.Done >= service.Wanted;
         var filled = isDone ? BarWidth : Math.Clamp(service.Done * BarWidth / service.Wanted, 0, BarWidth - 1);
         return $"[{new string('=', filled)}{(isDone ? "" : ">")}{new string(' ', BarWidth - filled - (isDone ? 0 : 1))}]";
     }
 
-    private static Colour? ColourOf(DeploymentState state) => state switch
+    private static Colour? GetColour(DeploymentState state) => state switch
     {
         DeploymentState.Succeeded => Colour.Green,
         DeploymentState.Failed => Colour.Red,
@@ -91,12 +91,12 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
     };
 
     // A wrapped line would break the number of lines to move up.
-    private string Fit(string before, string text, int width, Colour? colour)
+    private string FitToWidth(string before, string text, int width, Colour? colour)
     {
         if (before.Length >= width)
             return before[..width];
         var room = width - before.Length;
         var cut = text.Length <= room ? text : text[..(room - 1)] + "…";
-        return before + (colour is { } painted ? printer.Paint(cut, painted) : cut);
+        return before + (colour is { } painted ? printer.Colorize(cut, painted) : cut);
     }
 }

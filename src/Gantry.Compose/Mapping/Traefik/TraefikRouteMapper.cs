@@ -31,7 +31,7 @@ internal sealed class TraefikRouteMapper(List<ServiceSpec> services, IReadOnlyDi
 
     // Then the labels are meant for that Traefik, with entry points and middlewares that only it knows.
     private static bool IsTraefik(ServiceSpec service) =>
-        ImageReferenceParser.NameOf(service.Container.Image).Split('/')[^1] is "traefik"
+        ImageReferenceParser.GetRepository(service.Container.Image).Split('/')[^1] is "traefik"
         || (service.Build is not null && service.Name is "traefik")
         || service.Container.Command?.Any(argument => argument.StartsWith("--providers.", StringComparison.OrdinalIgnoreCase)) is true;
 

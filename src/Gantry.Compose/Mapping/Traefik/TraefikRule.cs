@@ -28,8 +28,8 @@ internal sealed partial record TraefikRule(string? Host, string? Path, bool IsEx
         left.Path ?? right.Path,
         left.IsExact && right.IsExact && (left.Host is null || right.Host is null) && (left.Path is null || right.Path is null));
 
-    private static List<TraefikRule> ParseMatcher(string text) => Call().Match(text) is { Success: true } call
-        ? [.. Quoted().Matches(call.Groups["values"].Value).Select(value => Create(call.Groups["name"].Value, value.Groups[1].Value))]
+    private static List<TraefikRule> ParseMatcher(string text) => CallRegex().Match(text) is { Success: true } call
+        ? [.. QuotedRegex().Matches(call.Groups["values"].Value).Select(value => Create(call.Groups["name"].Value, value.Groups[1].Value))]
         : [Unknown];
 
     // Traefik 2 has regular expressions in braces.
@@ -71,8 +71,8 @@ internal sealed partial record TraefikRule(string? Host, string? Path, bool IsEx
     }
 
     [GeneratedRegex("""\A(?<name>Host|Path|PathPrefix)\(\s*(?<values>(?:[`"][^`"]+[`"][\s,]*)+)\)\z""", RegexOptions.IgnoreCase)]
-    private static partial Regex Call();
+    private static partial Regex CallRegex();
 
     [GeneratedRegex("""[`"]([^`"]+)[`"]""")]
-    private static partial Regex Quoted();
+    private static partial Regex QuotedRegex();
 }

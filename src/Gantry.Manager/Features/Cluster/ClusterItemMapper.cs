@@ -10,7 +10,7 @@ namespace Gantry.Manager.Features.Cluster;
 internal static class ClusterItemMapper
 {
     /// <param name="settings">The settings of <paramref name="state"/>, or those that a dry run would produce.</param>
-    public static ClusterItem Of(Snapshot state, ClusterSettings settings)
+    public static ClusterItem ToItem(Snapshot state, ClusterSettings settings)
     {
         var taken = state.Networks.SelectMany(n => n.Subnets.Values).ToList();
         return new ClusterItem(
@@ -18,7 +18,7 @@ internal static class ClusterItemMapper
             settings.Scheduling,
             settings.AddressPool,
             new SubnetPool(settings.AddressPool).MostNodes,
-            [.. state.Nodes.OrderBy(n => n.Index).Select(node => AddressesOf(node, settings.AddressPool, taken))],
+            [.. state.Nodes.OrderBy(n => n.Index).Select(node => ToAddressPool(node, settings.AddressPool, taken))],
             settings.CreatedAt)
         {
             Liveness = settings.Liveness,
@@ -30,12 +30,12 @@ internal static class ClusterItemMapper
         };
     }
 
-    private static NodeAddressPool AddressesOf(Node node, string addressPool, IReadOnlyList<string> taken)
+    private static NodeAddressPool ToAddressPool(Node node, string addressPool, IReadOnlyList<string> taken)
     {
         var pool = new SubnetPool(addressPool, foreign: node.ForeignRanges);
         if (node.Index >= pool.MostNodes)
             return new NodeAddressPool(node.Name, null, 0, 0, 0);
-        var usage = pool.Usage(node.Index, taken);
+        var usage = pool.GetUsage(node.Index, taken);
         return new NodeAddressPool(node.Name, usage.Range, usage.Used, usage.Blocked, usage.Total);
     }
 }

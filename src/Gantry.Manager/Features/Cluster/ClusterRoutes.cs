@@ -12,12 +12,12 @@ internal sealed class ClusterRoutes(ControlApiDependencies api, UpdateClusterSet
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.One(
+        routes.MapItem(
             "/v1/cluster",
             "Returns the cluster settings and the usage of the address pool. The ETag changes with the settings.",
-            (_, state) => (ClusterItemMapper.Of(state, state.Settings), $"\"{state.ModifiedAt(StoredObjectKey.Settings)}\""),
+            (_, state) => (ClusterItemMapper.ToItem(state, state.Settings), $"\"{state.GetModifiedRevision(StoredObjectKey.Settings)}\""),
             ApiJsonContext.Default.ClusterItem);
-        routes.Answer(
+        routes.MapMutation(
             HttpMethods.Post,
             "/v1/cluster/update",
             new RouteMetadata(AccessLevel.Admin, "Updates the scheduling strategy, address pool, heartbeat timeouts, rebalancing mode and lifetime of new node certificates.")
@@ -30,8 +30,8 @@ internal sealed class ClusterRoutes(ControlApiDependencies api, UpdateClusterSet
 
     private async Task<ApiResponse> UpdateAsync(MutatingApiRequest request)
     {
-        var settings = ChangeResponseMapper.Done(await updateCluster.RunAsync(
+        var settings = ChangeResponseMapper.GetResultOrThrow(await updateCluster.RunAsync(
             request.Read<ClusterUpdateRequest>(), request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted));
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(ClusterItemMapper.Of(api.Store.Current, settings), ApiJsonContext.Default.ClusterItem));
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(ClusterItemMapper.ToItem(api.Store.Current, settings), ApiJsonContext.Default.ClusterItem));
     }
 }

@@ -20,12 +20,12 @@ internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider tim
 
     internal static ObjectChangeOutcome<RebalancePlan> Apply(Transaction tx, RebalanceRequest request, ClusterEtagPrecondition condition, Actor actor, DateTimeOffset now)
     {
-        if (condition.Refuse(tx.State) is { } stale)
+        if (condition.Check(tx.State) is { } stale)
             return new ObjectChangeOutcome<RebalancePlan>.PreconditionFailed(stale);
         if (request.Moves is < 1 or > Most || request.PerService is < 1 or > Most)
             return new ObjectChangeOutcome<RebalancePlan>.Rejected($"The number of tasks to move, in total and per service, must be from 1 to {Most}.");
 
-        var plan = RebalancePlan.For(tx.State, request.Moves, request.PerService, now);
+        var plan = RebalancePlan.Create(tx.State, request.Moves, request.PerService, now);
         Rebalancer.Put(tx, plan, actor, now);
         return new ObjectChangeOutcome<RebalancePlan>.Succeeded(plan);
     }

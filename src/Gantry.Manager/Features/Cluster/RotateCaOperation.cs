@@ -17,7 +17,7 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
 
     private ObjectChangeOutcome<ClusterSettings> Apply(Transaction tx, CaRotateRequest request, ClusterEtagPrecondition condition, Actor actor)
     {
-        if (condition.Refuse(tx.State) is { } stale)
+        if (condition.Check(tx.State) is { } stale)
             return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(stale);
         return request.Finish ? Finish(tx, actor) : Begin(tx, actor);
     }
@@ -43,7 +43,7 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
             return new ObjectChangeOutcome<ClusterSettings>.Succeeded(settings);
         var next = settings with { CaRotation = rotation with { IsFinishing = true } };
         tx.Put(next);
-        var missing = string.Join(", ", rotation.Missing(tx.State.Nodes).Select(n => n.Name));
+        var missing = string.Join(", ", rotation.GetPendingNodes(tx.State.Nodes).Select(n => n.Name));
         var left = missing.Length > 0 ? $"without {missing}, which must join again with a new token" : "with every node on the new CA";
         tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.CaRotating, $"{actor} finished the rotation of the cluster's CA {left}.") { Actor = actor.Name, Address = actor.Address });
         return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);

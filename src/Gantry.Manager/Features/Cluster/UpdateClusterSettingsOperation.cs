@@ -24,20 +24,20 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
     internal static ObjectChangeOutcome<ClusterSettings> Apply(
         Transaction tx, ClusterUpdateRequest request, ClusterEtagPrecondition condition, Actor actor, DateTimeOffset now)
     {
-        if (condition.Refuse(tx.State) is { } stale)
+        if (condition.Check(tx.State) is { } stale)
             return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(stale);
-        if (Problem(tx.State, request) is { } wrong)
+        if (Validate(tx.State, request) is { } wrong)
             return new ObjectChangeOutcome<ClusterSettings>.Rejected(wrong);
 
         var settings = tx.State.Settings;
-        var liveness = LivenessOf(settings, request);
-        if (liveness.Refusal() is { } impossible)
+        var liveness = MergeHeartbeatSettings(settings, request);
+        if (liveness.Validate() is { } impossible)
             return new ObjectChangeOutcome<ClusterSettings>.Rejected(impossible);
         var next = Merge(settings, request, liveness);
         if (next != settings)
         {
             tx.Put(next);
-            tx.AddEvent(new ClusterEvent(now, EventType.ClusterUpdated, $"{actor} changed the cluster settings: {Changes(settings, next)}.") { Actor = actor.Name, Address = actor.Address });
+            tx.AddEvent(new ClusterEvent(now, EventType.ClusterUpdated, $"{actor} changed the cluster settings: {DescribeChanges(settings, next)}.") { Actor = actor.Name, Address = actor.Address });
         }
 
         return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
@@ -55,11 +55,11 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         RunAsNonRoot = request.RunAsNonRoot ?? settings.RunAsNonRoot,
     };
 
-    private static string? Problem(Snapshot state, ClusterUpdateRequest request)
+    private static string? Validate(Snapshot state, ClusterUpdateRequest request)
     {
         if (request.Strategy is SchedulingStrategy.Unrecognized)
             return "The strategy must be spread, binpack, roundrobin or epvm.";
-        if (request.AddressPool is { } pool && SubnetPool.RefusePool(pool, state.Nodes) is { } unusable)
+        if (request.AddressPool is { } pool && SubnetPool.ValidatePool(pool, state.Nodes) is { } unusable)
             return unusable;
         if (request.NodeCertificateLife is { } life && (life < LeastLife || life > MostLife))
             return "The lifetime of node certificates must be from 1 hour to 825 days.";
@@ -70,7 +70,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         return request.Rebalance is RebalanceMode.Unrecognized ? "The rebalancing mode must be manual or auto." : null;
     }
 
-    private static HeartbeatSettings LivenessOf(ClusterSettings settings, ClusterUpdateRequest request)
+    private static HeartbeatSettings MergeHeartbeatSettings(ClusterSettings settings, ClusterUpdateRequest request)
     {
         var before = settings.Liveness;
         return new HeartbeatSettings(
@@ -80,9 +80,9 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             request.RestartGrace ?? (request.DownAfter is { } down && down > before.RestartGrace ? down : before.RestartGrace));
     }
 
-    private static string Changes(ClusterSettings before, ClusterSettings after) => string.Join(" and ", Each(before, after));
+    private static string DescribeChanges(ClusterSettings before, ClusterSettings after) => string.Join(" and ", ListChanges(before, after));
 
-    private static IEnumerable<string> Each(ClusterSettings before, ClusterSettings after)
+    private static IEnumerable<string> ListChanges(ClusterSettings before, ClusterSettings after)
     {
         if (before.Scheduling != after.Scheduling)
             yield return $"strategy {after.Scheduling.ToString().ToLowerInvariant()}";

@@ -21,9 +21,9 @@ internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutContro
     public void Map(ApiRouteTable routes)
     {
         routes.List(
-            "/v1/deployments", "Returns deployments, newest first.", http => DeploymentLists.Create(http.QueryText("stack"), http.QueryFlag("brief")), [],
+            "/v1/deployments", "Returns deployments, newest first.", http => DeploymentLists.Create(http.GetQueryText("stack"), http.GetQueryFlag("brief")), [],
             ("stack", "Only return deployments of this stack."), ("brief", "true: leave out what became of each task, which is most of a deployment."));
-        routes.Stream(
+        routes.MapStream(
             "/v1/deployments/{deployment}",
             new RouteMetadata(AccessLevel.Read, "Returns a deployment. With watch=true, streams its changes until it has finished.")
             {
@@ -34,21 +34,21 @@ internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutContro
             },
             (http, ct) =>
             {
-                var deployment = api.Store.Current.DeploymentNamed(http.RouteText("deployment"));
+                var deployment = api.Store.Current.ResolveDeployment(http.GetRouteText("deployment"));
                 return http.WantsEvents
                     ? new DeploymentStream(api.Store, api.Time).RunAsync(http, deployment.Id, ct)
                     : ApiRouteTable.WriteAsync(http, deployment, ApiJsonContext.Default.Deployment);
             });
         foreach (var (action, summary) in Actions)
         {
-            routes.Answer(
+            routes.MapMutation(
                 HttpMethods.Post,
                 $"/v1/deployments/{{deployment}}/{action.ToString().ToLowerInvariant()}",
                 new RouteMetadata(AccessLevel.Write, summary) { Response = typeof(Deployment) },
                 async request =>
                 {
-                    var id = api.Store.Current.DeploymentNamed(request.Http.RouteText("deployment")).Id;
-                    var changed = ChangeResponseMapper.Done(await changeRollout.RunAsync(id, action, request.StackCondition, request.Actor, request.IsDryRun, request.Aborted));
+                    var id = api.Store.Current.ResolveDeployment(request.Http.GetRouteText("deployment")).Id;
+                    var changed = ChangeResponseMapper.GetResultOrThrow(await changeRollout.RunAsync(id, action, request.StackCondition, request.Actor, request.IsDryRun, request.Aborted));
                     return new ApiResponse(StatusCodes.Status200OK, JsonSerializer.SerializeToUtf8Bytes(changed, ApiJsonContext.Default.Deployment));
                 });
         }

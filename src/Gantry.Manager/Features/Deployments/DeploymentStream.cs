@@ -34,8 +34,8 @@ internal sealed class DeploymentStream(StateStore store, TimeProvider time)
             if (now is not { State: DeploymentState.Running })
                 return;
             shown = now;
-            if (!await store.ChangedWithinAsync(state.Revision, KeepAlive, time, ct))
-                await events.KeepAliveAsync(state.Revision, ct);
+            if (!await store.TryWaitForChangeAsync(state.Revision, KeepAlive, time, ct))
+                await events.SendKeepAliveAsync(state.Revision, ct);
         }
     }
 }

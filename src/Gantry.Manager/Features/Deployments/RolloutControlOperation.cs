@@ -18,20 +18,20 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
     {
         if (tx.State.Find(id) is not { } deployment)
             return new ObjectChangeOutcome<Deployment>.NotFound($"Deployment '{id}' no longer exists. List deployments with 'gantry deployment ls'.");
-        if (condition.Refuse(deployment.Stack, tx.State.FindStack(deployment.Stack)) is { } stale)
+        if (condition.Check(deployment.Stack, tx.State.FindStack(deployment.Stack)) is { } stale)
             return new ObjectChangeOutcome<Deployment>.PreconditionFailed(stale);
         if (deployment.State != DeploymentState.Running)
-            return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has already {WordOf(deployment.State)}. To return to an earlier version: gantry stack rollback {deployment.Stack}");
+            return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has already {Format(deployment.State)}. To return to an earlier version: gantry stack rollback {deployment.Stack}");
 
-        var changed = tx.State.ServicesOf(deployment.Stack).Where(s => (deployment.Service is null || deployment.Service == s.Name) && tx.Allows(s, action)).ToList();
+        var changed = tx.State.GetServices(deployment.Stack).Where(s => (deployment.Service is null || deployment.Service == s.Name) && tx.Allows(s, action)).ToList();
         if (changed.Count == 0)
-            return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has no update to {WordOf(action)}{(action == RolloutAction.Promote ? ": only a canary that has reached a step is promoted" : "")}.");
+            return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has no update to {Format(action)}{(action == RolloutAction.Promote ? ": only a canary that has reached a step is promoted" : "")}.");
 
         // A database whose update is through is only still being watched. It is not what the user means to abort.
         if (action == RolloutAction.Abort && changed.FindAll(s => !HasUpgradedItsData(tx, s)) is { Count: > 0 } others)
             changed = others;
         changed.ForEach(service => Change(tx, service, action, actor, now));
-        tx.AddEvent(new ClusterEvent(now, TypeOf(action), $"{actor} {WordOf(action)}{(WordOf(action)[^1] == 'e' ? "d" : "ed")} the update of {string.Join(", ", changed.Select(s => s.Name))} in {deployment.Stack}.")
+        tx.AddEvent(new ClusterEvent(now, GetEventType(action), $"{actor} {Format(action)}{(Format(action)[^1] == 'e' ? "d" : "ed")} the update of {string.Join(", ", changed.Select(s => s.Name))} in {deployment.Stack}.")
         {
             Stack = deployment.Stack,
             Service = deployment.Service,
@@ -43,25 +43,25 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
 
     private static bool HasUpgradedItsData(Transaction tx, Service service) =>
         service.Rollout!.StepsDone >= service.Release.Steps.Count
-        && WritableStorage.FindUpgraded(tx.LastWorking(service)?.Container, service) is not null
-        && tx.State.TasksOf(service.Id).All(t => !t.IsLive || t.Revision == service.Revision);
+        && WritableStorage.FindUpgraded(tx.FindLastWorkingRevision(service)?.Container, service) is not null
+        && tx.State.GetTasks(service.Id).All(t => !t.IsLive || t.Revision == service.Revision);
 
     private static void Change(Transaction tx, Service service, RolloutAction action, Actor actor, DateTimeOffset now)
     {
         var rollout = service.Rollout!;
         if (action == RolloutAction.Abort)
-            tx.RollBack(service, tx.LastWorking(service)!, $"{actor} aborted the update.", now);
+            tx.RollBack(service, tx.FindLastWorkingRevision(service)!, $"{actor} aborted the update.", now);
         else if (action == RolloutAction.Promote)
             tx.Put(service with { Rollout = rollout with { StepsDone = rollout.StepsDone + 1, StepReachedAt = null } });
         else
             tx.Put(service with { Rollout = rollout with { IsPaused = action == RolloutAction.Pause } });
     }
 
-    private static string WordOf(RolloutAction action) => action.ToString().ToLowerInvariant();
+    private static string Format(RolloutAction action) => action.ToString().ToLowerInvariant();
 
-    private static string WordOf(DeploymentState state) => state == DeploymentState.Superseded ? "been superseded" : state.ToString().ToLowerInvariant();
+    private static string Format(DeploymentState state) => state == DeploymentState.Superseded ? "been superseded" : state.ToString().ToLowerInvariant();
 
-    private static string TypeOf(RolloutAction action) => action switch
+    private static string GetEventType(RolloutAction action) => action switch
     {
         RolloutAction.Pause => EventType.DeploymentPaused,
         RolloutAction.Resume => EventType.DeploymentResumed,

@@ -16,11 +16,11 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
         var events = new ServerSentEventWriter(http.Response);
 
         // For events, since may also be a time, which only applies to the list.
-        var after = http.LastEvent ?? (ClusterRevision.TryParse(http.QueryText("since"), out var since) ? since : null);
+        var after = http.LastEvent ?? (ClusterRevision.TryParse(http.GetQueryText("since"), out var since) ? since : null);
         var isResumed = after is not null;
         var at = after ?? store.Current.Revision;
         if (isResumed)
-            store.ChangesAfter(at);
+            store.GetChangesAfter(at);
 
         events.Begin();
         if (!isResumed)
@@ -28,15 +28,15 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
         await events.FlushAsync(ct);
         while (true)
         {
-            foreach (var set in store.ChangesAfter(at))
+            foreach (var set in store.GetChangesAfter(at))
             {
                 await SendAsync(events, set, ct);
                 at = set.Revision;
             }
 
             await events.FlushAsync(ct);
-            if (!await store.ChangedWithinAsync(at, KeepAlive, time, ct))
-                await events.KeepAliveAsync(at, ct);
+            if (!await store.TryWaitForChangeAsync(at, KeepAlive, time, ct))
+                await events.SendKeepAliveAsync(at, ct);
         }
     }
 

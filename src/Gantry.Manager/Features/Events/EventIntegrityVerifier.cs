@@ -18,10 +18,10 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner k
         {
             // Retention removes a seal before its events: if it is still there, so were they when they were read.
             var rows = await store.ReadEventRowsAsync(seal.After, seal.Until, int.MaxValue, ct);
-            var isStored = store.Current.ModifiedAt(StoredObjectKey.OfObject(seal)) is not null;
+            var isStored = store.Current.GetModifiedRevision(StoredObjectKey.FromObject(seal)) is not null;
             if (isStored && key.IsSound(seal))
             {
-                if (!Follows(last, seal))
+                if (!IsContiguous(last, seal))
                     found.AddMissing();
                 Compare(seal, rows, found);
             }
@@ -35,25 +35,25 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner k
 
         if (newest is not null && newest.Revision > (last?.Until ?? 0))
             found.AddMissing();
-        return found.Result();
+        return found.ToReport();
     }
 
     /// <summary>Whether no event is missing between two seals, or before the oldest one.</summary>
-    private bool Follows(EventSeal? last, EventSeal seal) => seal.LostUntil is null && (last is null
+    private bool IsContiguous(EventSeal? last, EventSeal seal) => seal.LostUntil is null && (last is null
         ? key.IsStart(seal)
         : seal.After == last.Until && (seal.Previous.AsSpan().SequenceEqual(last.Mac) || !key.IsSound(last)));
 
     private void Compare(EventSeal seal, IReadOnlyList<EventBatchRow> rows, EventLogTamperingCollector found)
     {
         var next = 0;
-        foreach (var (revision, mark) in EventSealSigner.MarksOf(seal))
+        foreach (var (revision, mark) in EventSealSigner.GetMarks(seal))
         {
             while (next < rows.Count && rows[next].Revision < revision)
                 found.Add(rows[next++], EventLogTamperingKind.Added);
 
             if (next == rows.Count || rows[next].Revision > revision)
                 found.AddMissing();
-            else if (rows[next++] is var row && key.MarkOf(seal, row).AsSpan().SequenceEqual(mark))
+            else if (rows[next++] is var row && key.ComputeMark(seal, row).AsSpan().SequenceEqual(mark))
                 found.Add(row);
             else
                 found.Add(row, EventLogTamperingKind.Changed);

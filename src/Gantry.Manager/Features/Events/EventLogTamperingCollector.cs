@@ -31,26 +31,26 @@ internal sealed class EventLogTamperingCollector(long epoch)
     {
         // What follows a changed event is its neighbour, too.
         Close(row);
-        Open(new EventLogTampering(kind, ItemOf(_last), null) { Stored = ItemOf(row) });
+        Open(new EventLogTampering(kind, FindLastEvent(_last), null) { Stored = FindLastEvent(row) });
         _last = row;
     }
 
     /// <summary>Events are missing here. Several times in a row is the same as once.</summary>
     public void AddMissing()
     {
-        if (!Continues(EventLogTamperingKind.Missing))
-            Open(new EventLogTampering(EventLogTamperingKind.Missing, ItemOf(_last), null));
+        if (!ContinuesLastProblem(EventLogTamperingKind.Missing))
+            Open(new EventLogTampering(EventLogTamperingKind.Missing, FindLastEvent(_last), null));
     }
 
     /// <param name="rows">All events of a seal that proves nothing.</param>
     public void AddUnproven(IReadOnlyList<EventBatchRow> rows)
     {
-        if (!Continues(EventLogTamperingKind.Unproven))
-            Open(new EventLogTampering(EventLogTamperingKind.Unproven, ItemOf(_last), null));
+        if (!ContinuesLastProblem(EventLogTamperingKind.Unproven))
+            Open(new EventLogTampering(EventLogTamperingKind.Unproven, FindLastEvent(_last), null));
         _last = rows is [.., var last] ? last : _last;
     }
 
-    public EventIntegrityReport Result() => new(_events, _first?.At, _last?.At, _problems);
+    public EventIntegrityReport ToReport() => new(_events, _first?.At, _last?.At, _problems);
 
     private void MoveTo(EventBatchRow row)
     {
@@ -59,7 +59,7 @@ internal sealed class EventLogTamperingCollector(long epoch)
         _last = row;
     }
 
-    private bool Continues(EventLogTamperingKind kind) => _closed < _problems.Count && _problems[^1].Kind == kind;
+    private bool ContinuesLastProblem(EventLogTamperingKind kind) => _closed < _problems.Count && _problems[^1].Kind == kind;
 
     private void Open(EventLogTampering problem)
     {
@@ -70,11 +70,11 @@ internal sealed class EventLogTamperingCollector(long epoch)
     private void Close(EventBatchRow next)
     {
         for (; _closed < _problems.Count; _closed++)
-            _problems[_closed] = _problems[_closed] with { Before = ItemOf(next) };
+            _problems[_closed] = _problems[_closed] with { Before = FindLastEvent(next) };
     }
 
     /// <summary>The last event of a commit: one is enough to recognize the place.</summary>
-    private EventItem? ItemOf(EventBatchRow? row) =>
+    private EventItem? FindLastEvent(EventBatchRow? row) =>
         row is null ? null : new EventItem(new ClusterRevision(epoch, row.Revision).ToString(), Read(row) ?? new ClusterEvent(row.At, "", "(unreadable)"));
 
     private static ClusterEvent? Read(EventBatchRow row)

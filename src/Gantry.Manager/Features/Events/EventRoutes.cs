@@ -22,7 +22,7 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
             "Checks whether somebody has tampered with the events in the database.",
             (_, ct) => verifier.RunAsync(ct),
             ApiJsonContext.Default.EventIntegrityReport);
-        routes.Stream(
+        routes.MapStream(
             "/v1/events",
             new RouteMetadata(AccessLevel.Read, "Returns events, oldest first.")
             {
@@ -45,7 +45,7 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
             async (http, ct) =>
             {
                 if (http.WantsEvents)
-                    await new EventFeedStream(api.Store, api.Time, FilterOf(http)).RunAsync(http, QueryOf(http, api.Store), ct);
+                    await new EventFeedStream(api.Store, api.Time, ParseFilter(http)).RunAsync(http, ParseQuery(http, api.Store), ct);
                 else
                     await ApiRouteTable.WriteAsync(http, await ListAsync(api.Store, http, ct), ApiJsonContext.Default.ListResponseEventItem);
             });
@@ -54,24 +54,24 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
     private static async Task<ListResponse<EventItem>> ListAsync(StateStore store, HttpContext http, CancellationToken ct)
     {
         var revision = store.Current.Revision;
-        var items = await EventFeedStream.ReadAsync(store, QueryOf(http, store), ct);
+        var items = await EventFeedStream.ReadAsync(store, ParseQuery(http, store), ct);
         return new ListResponse<EventItem>(items, revision.ToString());
     }
 
-    private static EventQuery QueryOf(HttpContext http, StateStore store) =>
-        new(ClusterRevision.None with { Epoch = store.Current.Revision.Epoch }, http.QueryNumber("limit", MostAtOnce) ?? DefaultLimit)
+    private static EventQuery ParseQuery(HttpContext http, StateStore store) =>
+        new(ClusterRevision.None with { Epoch = store.Current.Revision.Epoch }, http.GetQueryNumber("limit", MostAtOnce) ?? DefaultLimit)
         {
             // A revision is not a time: it is where a watch resumes.
-            Since = ClusterRevision.TryParse(http.QueryText("since"), out _) && http.WantsEvents ? null : http.QueryTime("since"),
-            Until = http.QueryTime("until"),
+            Since = ClusterRevision.TryParse(http.GetQueryText("since"), out _) && http.WantsEvents ? null : http.GetQueryTime("since"),
+            Until = http.GetQueryTime("until"),
             Newest = true,
-            Wanted = FilterOf(http).Matches,
+            Wanted = ParseFilter(http).Matches,
         };
 
-    private static EventFilter FilterOf(HttpContext http) => new(
-        http.QueryText("stack"),
-        http.QueryText("service"),
-        http.QueryText("type")?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
+    private static EventFilter ParseFilter(HttpContext http) => new(
+        http.GetQueryText("stack"),
+        http.GetQueryText("service"),
+        http.GetQueryText("type")?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
         http.Caller);
 }
 
@@ -81,7 +81,7 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
 internal sealed record EventFilter(string? Stack, string? Service, IReadOnlyList<string>? Types, Caller Caller)
 {
     public bool Matches(ClusterEvent happened) =>
-        Caller.MaySee(happened.Stack) &&
+        Caller.CanSee(happened.Stack) &&
         (Stack is null || happened.Stack == Stack) &&
         (Service is null || happened.Service == Service || $"{happened.Stack}_{happened.Service}" == Service) &&
         (Types is null or [] || Types.Any(t => happened.Type.StartsWith(t, StringComparison.OrdinalIgnoreCase)));

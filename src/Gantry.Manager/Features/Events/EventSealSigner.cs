@@ -59,7 +59,7 @@ internal sealed class EventSealSigner
     }
 
     /// <summary>Remembers how far events are sealed. Call it when the seal is in the store: the store is never behind.</summary>
-    public void Remember(EventSeal seal)
+    public void RecordLatest(EventSeal seal)
     {
         var newest = new EventSealCheckpoint(seal.Until, seal.Newest);
         _keys.Write(SealedFile, newest.ToString());
@@ -67,18 +67,18 @@ internal sealed class EventSealSigner
     }
 
     /// <summary>Whether the seal was created with this key and is unmodified.</summary>
-    public bool IsSound(EventSeal seal) => CryptographicOperations.FixedTimeEquals(seal.Mac, MacOf(seal));
+    public bool IsSound(EventSeal seal) => CryptographicOperations.FixedTimeEquals(seal.Mac, ComputeMac(seal));
 
     /// <summary>Whether everything before this seal was removed because it expired.</summary>
-    public bool IsStart(EventSeal seal) => CryptographicOperations.FixedTimeEquals(seal.Start, StartOf(seal));
+    public bool IsStart(EventSeal seal) => CryptographicOperations.FixedTimeEquals(seal.Start, ComputeStartMac(seal));
 
     /// <summary>Returns the seal as the oldest one of the chain.</summary>
-    public EventSeal AsStart(EventSeal seal) => seal with { Start = StartOf(seal) };
+    public EventSeal AsStart(EventSeal seal) => seal with { Start = ComputeStartMac(seal) };
 
     /// <summary>Returns the seal with its MAC, after a change.</summary>
-    public EventSeal Sign(EventSeal seal) => seal with { Mac = MacOf(seal) };
+    public EventSeal Sign(EventSeal seal) => seal with { Mac = ComputeMac(seal) };
 
-    public byte[] MarkOf(EventSeal seal, EventBatchRow row)
+    public byte[] ComputeMark(EventSeal seal, EventBatchRow row)
     {
         var mark = new byte[MarkLength];
         BinaryPrimitives.WriteUInt32LittleEndian(mark, checked((uint)(row.Revision - seal.After)));
@@ -90,15 +90,15 @@ internal sealed class EventSealSigner
     }
 
     /// <summary>The marks of a seal with the revision number of each, oldest first.</summary>
-    public static IEnumerable<(long Revision, byte[] Mark)> MarksOf(EventSeal seal) =>
+    public static IEnumerable<(long Revision, byte[] Mark)> GetMarks(EventSeal seal) =>
         seal.Marks.Chunk(MarkLength).Select(mark => (seal.After + BinaryPrimitives.ReadUInt32LittleEndian(mark), mark));
 
     public static bool IsFull(EventSeal seal) => seal.Marks.Length >= MostMarks * MarkLength;
 
     /// <summary>How many more commits fit.</summary>
-    public static int RoomIn(EventSeal seal) => MostMarks - (seal.Marks.Length / MarkLength);
+    public static int GetRemainingCapacity(EventSeal seal) => MostMarks - (seal.Marks.Length / MarkLength);
 
-    private byte[] MacOf(EventSeal seal)
+    private byte[] ComputeMac(EventSeal seal)
     {
         using var hmac = Begin(MacPurpose.Seal);
         Add(hmac, seal.After);
@@ -114,7 +114,7 @@ internal sealed class EventSealSigner
     }
 
     // Without the marks: the newest seal may be the oldest one, too, and grows.
-    private byte[] StartOf(EventSeal seal)
+    private byte[] ComputeStartMac(EventSeal seal)
     {
         using var hmac = Begin(MacPurpose.Start);
         Add(hmac, seal.After);

@@ -28,7 +28,7 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
                 var seen = store.Current.Revision;
                 await SealAsync(leadership);
                 removed = await RemoveExpiredAsync(removed, leadership);
-                await store.ChangedWithinAsync(seen, LongestPeriod, _time, leadership);
+                await store.TryWaitForChangeAsync(seen, LongestPeriod, _time, leadership);
             }
         }
         catch (OperationCanceledException) when (leadership.IsCancellationRequested)
@@ -52,7 +52,7 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
         // Commits become durable in the order of their revisions: no event of an earlier one can follow.
         var state = store.Current;
         var (last, now) = (state.EventSeals.LastOrDefault(), _time.GetUtcNow());
-        var room = EventSealChain.RoomAfter(last, now, key);
+        var room = EventSealChain.GetNextCapacity(last, now, key);
         var rows = await store.ReadEventRowsAsync(last?.Until ?? 0, state.Revision.Number, room, ct);
         if (rows.Count == 0)
             return false;
@@ -71,7 +71,7 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
         try
         {
             if (isPut)
-                key.Remember(seal);
+                key.RecordLatest(seal);
         }
         catch (IOException failed)
         {
@@ -91,10 +91,10 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
             tx =>
             {
                 var seals = tx.State.EventSeals.ToList();
-                if (EventSealChain.Expired(seals, _time.GetUtcNow(), key) is > 0 and var expired)
+                if (EventSealChain.CountExpired(seals, _time.GetUtcNow(), key) is > 0 and var expired)
                 {
                     seals.Take(expired).ToList().ForEach(tx.Remove);
-                    tx.Put(EventSealChain.Start(seals, expired, key));
+                    tx.Put(EventSealChain.GetOldestRetained(seals, expired, key));
                 }
 
                 return tx.State.EventSeals.FirstOrDefault()?.After ?? 0;

@@ -36,7 +36,7 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
         using var patience = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         using var turns = new SemaphoreSlim(AtOnce);
-        var answers = await Task.WhenAll(asked.Select(AskInTurnAsync));
+        var answers = await Task.WhenAll(asked.Select(ResolveThrottledAsync));
 
         var digests = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var warnings = new List<string>();
@@ -50,7 +50,7 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
 
         return new ResolvedImages(digests, warnings);
 
-        async Task<ResolvedImage> AskInTurnAsync(string image)
+        async Task<ResolvedImage> ResolveThrottledAsync(string image)
         {
             try
             {
@@ -74,16 +74,16 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
     /// <param name="logins">See <see cref="FindAsync"/>.</param>
     public async Task<ResolvedImage> ResolveAsync(string image, IReadOnlyList<RegistryLogin> logins, CancellationToken ct)
     {
-        if (await WorkerStreamOpener.FirstReachableAsync(store, time, ct) is not { } node)
+        if (await WorkerStreamOpener.WaitForReachableNodeAsync(store, time, ct) is not { } node)
             return new ResolvedImage(Digest: null, "No node is ready to query the registry. Run 'gantry node ls' to see why.");
 
-        var host = ImageReferenceParser.HostOf(image);
+        var host = ImageReferenceParser.GetRegistryHost(image);
         var login = logins.FirstOrDefault(l => l.Host == host) ?? EncryptedRegistryLoginReader.Find(store.Current, host, secrets);
         try
         {
             var answer = await streams.ReadAsync(
                 node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ResolveImage) { Image = image, Login = login }, LongestAnswer, ct);
-            return answer.Length > 0 ? JsonWithoutDefaults.Read<ResolvedImage>(answer.Span) : Silent(node);
+            return answer.Length > 0 ? JsonWithoutDefaults.Read<ResolvedImage>(answer.Span) : CreateNoResponseResult(node);
         }
         catch (Exception failure) when (failure is WorkerConnectionException or IOException or JsonException)
         {
@@ -92,7 +92,7 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
     }
 
     // An older worker closes streams of a kind that it does not know.
-    private static ResolvedImage Silent(Node node) =>
+    private static ResolvedImage CreateNoResponseResult(Node node) =>
         new(Digest: null, $"Node {node.Name} did not respond. If it runs an older version of Gantry than this server, upgrade it.");
 }
 

@@ -17,13 +17,13 @@ internal static class ImageItemMapper
                        from image in inventory.Images
                        select (node.Name, Image: image)).ToList();
         var used = GetUsedImages(state)
-            .Select(i => WithNodes(i, onNodes.FindAll(n => n.Image.Is(ImageReferenceParser.Familiar(i.Identity ?? i.Reference)))))
+            .Select(i => WithNodes(i, onNodes.FindAll(n => n.Image.Is(ImageReferenceParser.ToFamiliarName(i.Identity ?? i.Reference)))))
             .ToList();
         var others = from onNode in onNodes
                      from tag in onNode.Image.Tags
                      group onNode by (tag, onNode.Image.Id) into same
                      let image = same.First().Image
-                     where !used.Exists(u => image.Is(ImageReferenceParser.Familiar(u.Identity ?? u.Reference)))
+                     where !used.Exists(u => image.Is(ImageReferenceParser.ToFamiliarName(u.Identity ?? u.Reference)))
                      orderby same.Key
                      select WithNodes(new ImageItem(same.Key.tag, image.Identity, image.Digests.Count == 0, []), [.. same]);
         return used.Concat(others);

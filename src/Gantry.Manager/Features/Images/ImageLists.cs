@@ -17,7 +17,7 @@ internal static class ImageLists
         ApiJsonContext.Default.ListResponseImageItem,
         ApiJsonContext.Default.WatchEventImageItem)
     {
-        PartFor = (state, item, caller) => state.Services.Where(s => item.UsedBy.Contains(s.FullName) && caller.MaySee(s.Stack)).Select(s => s.FullName).ToList() is { Count: > 0 } users
+        PartFor = (state, item, caller) => state.Services.Where(s => item.UsedBy.Contains(s.FullName) && caller.CanSee(s.Stack)).Select(s => s.FullName).ToList() is { Count: > 0 } users
             ? item with { UsedBy = users }
             : null,
     };

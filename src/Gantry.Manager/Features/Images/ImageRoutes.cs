@@ -13,7 +13,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
     public void Map(ApiRouteTable routes)
     {
         routes.List("/v1/images", "Returns all images that services use or that are on a node.", _ => ImageLists.Create());
-        routes.Answer(
+        routes.MapMutation(
             HttpMethods.Post,
             "/v1/images/prune",
             new RouteMetadata(AccessLevel.Operate, "Removes the images that Gantry put on the nodes and that no container or stored revision uses.")
@@ -22,7 +22,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             },
             async request =>
             {
-                request.RefuseCondition("An image");
+                request.RejectPrecondition("An image");
                 var pruned = await new ImagePruner(api).PruneAsync(request.Actor, request.IsDryRun, request.Aborted);
                 return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(pruned, ApiJsonContext.Default.ImagePruneResponse));
             });
@@ -35,14 +35,14 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             "Returns the digest that an image's tag points to in its registry, or why it is unknown.",
             async (http, ct) =>
             {
-                var image = http.QueryText("name") ?? throw ApiProblemFactory.InvalidRequest("name is missing.");
-                ApiProblemFactory.ThrowIf(http.Caller.RefuseReach(StackHostPrivilegeDetector.OfImage(api.Store.Current, $"image {image}", image)));
+                var image = http.GetQueryText("name") ?? throw ApiProblemFactory.CreateInvalidRequest("name is missing.");
+                ApiProblemFactory.ThrowIf(http.Caller.CheckHostAccess(StackHostPrivilegeDetector.InspectImage(api.Store.Current, $"image {image}", image)));
                 var found = await digests.ResolveAsync(image, [], ct);
                 return new ImageTagResolution(found.Digest, found.Problem);
             },
             ApiJsonContext.Default.ImageTagResolution,
             ("name", "Image name and tag, for example ghcr.io/org/app:1.2."));
-        routes.Stream(
+        routes.MapStream(
             "/v1/images/upload",
             new RouteMetadata(AccessLevel.Write, $"Stores an image on a node. Send the image over a WebSocket with sub-protocol {ImageOffer.Protocol}.")
             {

@@ -16,20 +16,20 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
     public async Task RunAsync(HttpContext http, CancellationToken ct)
     {
         if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(ImageOffer.Protocol))
-            throw ApiProblemFactory.InvalidRequest($"Images are sent over a WebSocket with sub-protocol {ImageOffer.Protocol}: use 'gantry image push'.");
-        var asked = http.QueryText("name");
-        var unnamed = asked is null ? null : http.Caller.RefuseImageName(asked);
+            throw ApiProblemFactory.CreateInvalidRequest($"Images are sent over a WebSocket with sub-protocol {ImageOffer.Protocol}: use 'gantry image push'.");
+        var asked = http.GetQueryText("name");
+        var unnamed = asked is null ? null : http.Caller.CheckImageName(asked);
         var name = unnamed is null ? asked : null;
-        var node = http.QueryText("node") is { } wanted ? api.Store.Current.NodeNamed(wanted) : Choose(api.Store.Current, http.QueryText("id"));
+        var node = http.GetQueryText("node") is { } wanted ? api.Store.Current.ResolveNode(wanted) : Choose(api.Store.Current, http.GetQueryText("id"));
         await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveImage) { Image = name }, ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(ImageOffer.Protocol);
         await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
-        await ClientUploadRelay.PassAsync(client, worker, async clientLeft =>
+        await ClientUploadRelay.RelayAsync(client, worker, async clientLeft =>
         {
             await client.WriteMessageAsync(await worker.ReadMessageAsync<ImageOfferResponse>(clientLeft), ct);
             var receipt = await worker.ReadMessageAsync<ImageTransferResult>(clientLeft);
             if (receipt.Problem is null)
-                await UntilListedAsync(node.Id, name ?? receipt.Id, receipt.Id, ct);
+                await WaitUntilListedAsync(node.Id, name ?? receipt.Id, receipt.Id, ct);
             await client.WriteMessageAsync(receipt with { Node = node.Name, Warning = unnamed }, ct);
         }, api.Time, ct);
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
@@ -39,18 +39,18 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
     private static Node Choose(Snapshot state, string? id) =>
         state.Nodes
             .Where(n => n.State == NodeState.Ready)
-            .OrderByDescending(n => id is not null && state.ImagesOn(n.Id)?.Find(id) is not null)
+            .OrderByDescending(n => id is not null && state.FindImageInventory(n.Id)?.Find(id) is not null)
             .ThenBy(n => n.IsDiskFull || n.Availability != NodeAvailability.Active)
             .ThenByDescending(n => n.Facts.DiskBytes - n.Usage.DiskUsedBytes)
             .FirstOrDefault()
-        ?? throw ApiProblemFactory.Refused("No node is ready to receive the image. Run 'gantry node ls' to see why.");
+        ?? throw ApiProblemFactory.CreateRefused("No node is ready to receive the image. Run 'gantry node ls' to see why.");
 
     // Other nodes find it only then, and a deploy may follow at once.
-    private async Task UntilListedAsync(NodeId node, string image, string id, CancellationToken ct)
+    private async Task WaitUntilListedAsync(NodeId node, string image, string id, CancellationToken ct)
     {
         using var patience = new CancellationTokenSource(ListedWithin, api.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
-        while (api.Store.Current is var state && state.ImagesOn(node)?.Find(image)?.Id != id && !patience.IsCancellationRequested)
-            await api.Store.ChangedAsync(state.Revision, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        while (api.Store.Current is var state && state.FindImageInventory(node)?.Find(image)?.Id != id && !patience.IsCancellationRequested)
+            await api.Store.WaitForChangeAsync(state.Revision, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 }

@@ -28,7 +28,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     private string? _nonce;
 
     /// <summary>What a host must answer to a challenge with this token: it proves that the account controls the host.</summary>
-    public string AnswerTo(string token) => $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(PublicKey().ToJsonString())))}";
+    public string GetKeyAuthorization(string token) => $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(GetPublicJwk().ToJsonString())))}";
 
     /// <summary>Obtains a certificate for one host.</summary>
     /// <param name="way"><see cref="OverHttp"/> or <see cref="OverTls"/>.</param>
@@ -40,12 +40,12 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     public async Task<string> ObtainAsync(string host, string? email, string way, Func<string, Task> prove, byte[] request, CancellationToken ct)
     {
         await OpenAccountAsync(email, ct);
-        var (order, address) = await PostAsync(await AddressAsync("newOrder", ct), new JsonObject { ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }) }, ct);
-        foreach (var authorization in Texts(order["authorizations"]))
+        var (order, address) = await PostAsync(await GetEndpointAsync("newOrder", ct), new JsonObject { ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }) }, ct);
+        foreach (var authorization in GetStrings(order["authorizations"]))
             await AuthorizeAsync(authorization, way, prove, ct);
-        await PostAsync(TextOf(order, "finalize"), new JsonObject { ["csr"] = Base64Url.EncodeToString(request) }, ct);
-        var issued = await UntilAsync(address ?? throw new AcmeException("The ACME server returned no URL for the order."), "valid", ct);
-        return await DownloadAsync(TextOf(issued, "certificate"), ct);
+        await PostAsync(GetRequiredString(order, "finalize"), new JsonObject { ["csr"] = Base64Url.EncodeToString(request) }, ct);
+        var issued = await WaitForStatusAsync(address ?? throw new AcmeException("The ACME server returned no URL for the order."), "valid", ct);
+        return await DownloadAsync(GetRequiredString(issued, "certificate"), ct);
     }
 
     private async Task OpenAccountAsync(string? email, CancellationToken ct)
@@ -53,33 +53,33 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         if (_account is not null)
             return;
         JsonArray contact = email is null ? [] : [(JsonNode)$"mailto:{email}"];
-        (_, _account) = await PostAsync(await AddressAsync("newAccount", ct), new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact }, ct);
+        (_, _account) = await PostAsync(await GetEndpointAsync("newAccount", ct), new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact }, ct);
     }
 
     private async Task AuthorizeAsync(string address, string way, Func<string, Task> prove, CancellationToken ct)
     {
         var (authorization, _) = await PostAsync(address, null, ct);
-        if (TextOf(authorization, "status") == "valid")
+        if (GetRequiredString(authorization, "status") == "valid")
             return;
         var challenge = authorization["challenges"]?.AsArray().FirstOrDefault(c => c?["type"]?.ToString() == way)
             ?? throw new AcmeException($"The ACME server does not offer the challenge {way} for this host.") { IsUnproven = true };
-        await prove(TextOf(challenge, "token"));
-        await PostAsync(TextOf(challenge, "url"), [], ct);
-        await UntilAsync(address, "valid", ct, isProof: true);
+        await prove(GetRequiredString(challenge, "token"));
+        await PostAsync(GetRequiredString(challenge, "url"), [], ct);
+        await WaitForStatusAsync(address, "valid", ct, isProof: true);
     }
 
     /// <summary>Waits until an order or authorization has a state.</summary>
-    private async Task<JsonNode> UntilAsync(string address, string wanted, CancellationToken ct, bool isProof = false)
+    private async Task<JsonNode> WaitForStatusAsync(string address, string wanted, CancellationToken ct, bool isProof = false)
     {
         var since = time.GetTimestamp();
         while (true)
         {
             var (found, _) = await PostAsync(address, null, ct);
-            var status = TextOf(found, "status");
+            var status = GetRequiredString(found, "status");
             if (status == wanted)
                 return found;
             if (status is "invalid" or "deactivated" or "expired" or "revoked" || time.GetElapsedTime(since) > Patience)
-                throw new AcmeException(ReasonIn(found) ?? $"The ACME server did not complete the request: the status is {status}.") { IsUnproven = isProof };
+                throw new AcmeException(FindErrorDetail(found) ?? $"The ACME server did not complete the request: the status is {status}.") { IsUnproven = isProof };
             await Task.Delay(PollPeriod, time, ct);
         }
     }
@@ -94,7 +94,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     {
         using var response = await SendAsync(address, payload, ct);
         var text = await response.Content.ReadAsStringAsync(ct);
-        return (ParsedOf(text) ?? new JsonObject(), response.Headers.Location?.ToString());
+        return (ParseJson(text) ?? new JsonObject(), response.Headers.Location?.ToString());
     }
 
     /// <param name="payload">Null: only reads (POST-as-GET).</param>
@@ -102,27 +102,27 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     {
         for (var attempt = 1; ; attempt++)
         {
-            var nonce = _nonce ?? await NewNonceAsync(ct);
+            var nonce = _nonce ?? await FetchNonceAsync(ct);
             _nonce = null;
-            using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = new StringContent(Signed(address, payload, nonce)) };
+            using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = new StringContent(Sign(address, payload, nonce)) };
             request.Content.Headers.ContentType = new("application/jose+json");
             var response = await http.SendAsync(request, ct);
-            _nonce = NonceIn(response);
+            _nonce = ReadNonce(response);
             if (response.IsSuccessStatusCode)
                 return response;
             using (response)
             {
-                var problem = ParsedOf(await response.Content.ReadAsStringAsync(ct)) ?? new JsonObject();
+                var problem = ParseJson(await response.Content.ReadAsStringAsync(ct)) ?? new JsonObject();
 
                 // Servers may invalidate a nonce at any time and expect the client to retry.
                 var isForgotten = problem["type"]?.ToString().EndsWith(":badNonce", StringComparison.Ordinal) is true;
                 if (!isForgotten || attempt == MostTries)
-                    throw Refused(response, problem);
+                    throw ToException(response, problem);
             }
         }
     }
 
-    private AcmeException Refused(HttpResponseMessage response, JsonNode problem)
+    private AcmeException ToException(HttpResponseMessage response, JsonNode problem)
     {
         var wait = response.Headers.RetryAfter is { } after ? after.Delta ?? after.Date - time.GetUtcNow() : null;
         return new AcmeException(problem["detail"]?.ToString() ?? $"The ACME server responded with status {(int)response.StatusCode}.")
@@ -131,43 +131,43 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         };
     }
 
-    private async Task<string> NewNonceAsync(CancellationToken ct)
+    private async Task<string> FetchNonceAsync(CancellationToken ct)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Head, await AddressAsync("newNonce", ct));
+        using var request = new HttpRequestMessage(HttpMethod.Head, await GetEndpointAsync("newNonce", ct));
         using var response = await http.SendAsync(request, ct);
-        return NonceIn(response) ?? throw new AcmeException("The ACME server returned no nonce.");
+        return ReadNonce(response) ?? throw new AcmeException("The ACME server returned no nonce.");
     }
 
-    private async Task<string> AddressAsync(string name, CancellationToken ct)
+    private async Task<string> GetEndpointAsync(string name, CancellationToken ct)
     {
-        _addresses ??= ParsedOf(await http.GetStringAsync(directory, ct)) ?? throw new AcmeException($"{directory} is not the directory URL of an ACME server.");
-        return TextOf(_addresses, name);
+        _addresses ??= ParseJson(await http.GetStringAsync(directory, ct)) ?? throw new AcmeException($"{directory} is not the directory URL of an ACME server.");
+        return GetRequiredString(_addresses, name);
     }
 
-    private string Signed(string address, JsonObject? payload, string nonce)
+    private string Sign(string address, JsonObject? payload, string nonce)
     {
         var header = new JsonObject { ["alg"] = "ES256", ["nonce"] = nonce, ["url"] = address };
         if (_account is null)
-            header["jwk"] = PublicKey();
+            header["jwk"] = GetPublicJwk();
         else
             header["kid"] = _account;
-        var (head, body) = (Encoded(header.ToJsonString()), payload is null ? "" : Encoded(payload.ToJsonString()));
+        var (head, body) = (Encode(header.ToJsonString()), payload is null ? "" : Encode(payload.ToJsonString()));
         var signature = key.SignData(Encoding.ASCII.GetBytes($"{head}.{body}"), HashAlgorithmName.SHA256);
         return new JsonObject { ["protected"] = head, ["payload"] = body, ["signature"] = Base64Url.EncodeToString(signature) }.ToJsonString();
     }
 
     // In the order in which the key's hash is defined (RFC 7638).
-    private JsonObject PublicKey()
+    private JsonObject GetPublicJwk()
     {
         var point = key.ExportParameters(false).Q;
         return new JsonObject { ["crv"] = "P-256", ["kty"] = "EC", ["x"] = Base64Url.EncodeToString(point.X), ["y"] = Base64Url.EncodeToString(point.Y) };
     }
 
-    private static string Encoded(string text) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(text));
+    private static string Encode(string text) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(text));
 
-    private static string? NonceIn(HttpResponseMessage response) => response.Headers.TryGetValues("Replay-Nonce", out var values) ? values.FirstOrDefault() : null;
+    private static string? ReadNonce(HttpResponseMessage response) => response.Headers.TryGetValues("Replay-Nonce", out var values) ? values.FirstOrDefault() : null;
 
-    private static JsonNode? ParsedOf(string text)
+    private static JsonNode? ParseJson(string text)
     {
         try
         {
@@ -179,10 +179,10 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         }
     }
 
-    private static string TextOf(JsonNode node, string name) => node[name]?.ToString() ?? throw new AcmeException($"The ACME server's response has no {name}.");
+    private static string GetRequiredString(JsonNode node, string name) => node[name]?.ToString() ?? throw new AcmeException($"The ACME server's response has no {name}.");
 
-    private static IEnumerable<string> Texts(JsonNode? node) => (node as JsonArray ?? []).Select(t => t?.ToString()).OfType<string>();
+    private static IEnumerable<string> GetStrings(JsonNode? node) => (node as JsonArray ?? []).Select(t => t?.ToString()).OfType<string>();
 
-    private static string? ReasonIn(JsonNode node) =>
+    private static string? FindErrorDetail(JsonNode node) =>
         node["error"]?["detail"]?.ToString() ?? (node["challenges"] as JsonArray ?? []).Select(c => c?["error"]?["detail"]?.ToString()).FirstOrDefault(d => d is not null);
 }

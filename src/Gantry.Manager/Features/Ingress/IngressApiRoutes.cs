@@ -16,71 +16,71 @@ internal sealed class IngressApiRoutes(ControlApiDependencies api, StoreCertific
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/ingress-routes", "Returns the hosts and paths of the ingress, with the services that receive their requests.", _ => Routes());
-        routes.List("/v1/certificates", "Returns the TLS certificates of the ingress.", _ => Certificates());
-        routes.One("/v1/certificates/{name}", "Returns a certificate, without its private key.", Read, ApiJsonContext.Default.IngressCertificateItem);
-        routes.Answer(
+        routes.List("/v1/ingress-routes", "Returns the hosts and paths of the ingress, with the services that receive their requests.", _ => CreateRouteList());
+        routes.List("/v1/certificates", "Returns the TLS certificates of the ingress.", _ => CreateCertificateList());
+        routes.MapItem("/v1/certificates/{name}", "Returns a certificate, without its private key.", Read, ApiJsonContext.Default.IngressCertificateItem);
+        routes.MapMutation(
             HttpMethods.Put,
             "/v1/certificates/{name}",
             new RouteMetadata(AccessLevel.Admin, "Stores a TLS certificate with its private key, or replaces a stored one. With If-Match: *, it must exist.") { Headers = ApiRouteTable.CreationHeaders, Request = typeof(PutCertificateRequest), Response = typeof(IngressCertificateItem) },
             async request =>
             {
-                request.RefuseCondition("A certificate");
-                return Json(await storeCertificate.RunAsync(request.Http.RouteText("name"), request.Read<PutCertificateRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted));
+                request.RejectPrecondition("A certificate");
+                return ToResponse(await storeCertificate.RunAsync(request.Http.GetRouteText("name"), request.Read<PutCertificateRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted));
             });
-        routes.Answer(
+        routes.MapMutation(
             HttpMethods.Delete,
             "/v1/certificates/{name}",
             new RouteMetadata(AccessLevel.Admin, "Removes a certificate. Fails if a route uses it.") { Response = typeof(IngressCertificateItem) },
             async request =>
             {
-                request.RefuseCondition("A certificate");
-                return Json(await removeCertificate.RunAsync(request.Http.RouteText("name"), request.Actor, request.IsDryRun, request.Aborted));
+                request.RejectPrecondition("A certificate");
+                return ToResponse(await removeCertificate.RunAsync(request.Http.GetRouteText("name"), request.Actor, request.IsDryRun, request.Aborted));
             });
         foreach (var isPaused in (bool[])[true, false])
         {
-            routes.Answer(
+            routes.MapMutation(
                 HttpMethods.Post,
                 $"/v1/services/{{service}}/ingress/{(isPaused ? "pause" : "resume")}",
                 new RouteMetadata(AccessLevel.Write, isPaused ? "Pauses the ingress of a service. Requests wait up to 30 s for it to resume, then get a 503 response." : "Resumes the ingress of a paused service.") { Response = typeof(ServiceItem) },
                 async request =>
                 {
-                    var id = api.Store.Current.ServiceNamed(request.Http.RouteText("service")).Id;
-                    var service = ChangeResponseMapper.Done(await pauseIngress.RunAsync(id, isPaused, request.ServiceCondition, request.Actor, request.IsDryRun, request.Aborted));
-                    return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(ServiceItemMapper.Of(api.Store.Current, service), ApiJsonContext.Default.ServiceItem));
+                    var id = api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
+                    var service = ChangeResponseMapper.GetResultOrThrow(await pauseIngress.RunAsync(id, isPaused, request.ServiceCondition, request.Actor, request.IsDryRun, request.Aborted));
+                    return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(ServiceItemMapper.ToItem(api.Store.Current, service), ApiJsonContext.Default.ServiceItem));
                 });
         }
     }
 
     private static (IngressCertificateItem, string?) Read(HttpContext http, Snapshot state) =>
-        (Certificates().Find(state, http.RouteText("name")) ?? throw ApiProblemFactory.NotFound($"Certificate '{http.RouteText("name")}' not found. List certificates with 'gantry certificate ls'."), null);
+        (CreateCertificateList().Find(state, http.GetRouteText("name")) ?? throw ApiProblemFactory.CreateNotFound($"Certificate '{http.GetRouteText("name")}' not found. List certificates with 'gantry certificate ls'."), null);
 
-    private static ApiResponse Json(ObjectChangeOutcome<StoredIngressCertificate> outcome) =>
-        new(200, JsonSerializer.SerializeToUtf8Bytes(IngressItemMapper.Of(ChangeResponseMapper.Done(outcome)), ApiJsonContext.Default.IngressCertificateItem));
+    private static ApiResponse ToResponse(ObjectChangeOutcome<StoredIngressCertificate> outcome) =>
+        new(200, JsonSerializer.SerializeToUtf8Bytes(IngressItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome)), ApiJsonContext.Default.IngressCertificateItem));
 
-    private static WatchableList<IngressCertificateItem> Certificates() => new(
-        IngressItemMapper.Certificates,
+    private static WatchableList<IngressCertificateItem> CreateCertificateList() => new(
+        IngressItemMapper.ListCertificates,
         item => item.Name,
-        (state, name) => IngressItemMapper.Certificates(state).FirstOrDefault(c => c.Name == name),
+        (state, name) => IngressItemMapper.ListCertificates(state).FirstOrDefault(c => c.Name == name),
         (_, change) => change is ObjectChange.Of<StoredIngressCertificate> { Latest: var certificate } ? [certificate.Name] : [],
         ApiJsonContext.Default.ListResponseIngressCertificateItem,
         ApiJsonContext.Default.WatchEventIngressCertificateItem);
 
-    private static WatchableList<IngressRouteItem> Routes() => new(
-        IngressItemMapper.Routes,
+    private static WatchableList<IngressRouteItem> CreateRouteList() => new(
+        IngressItemMapper.ListRoutes,
         item => item.Route,
-        (state, route) => IngressItemMapper.Routes(state).FirstOrDefault(r => r.Route == route),
+        (state, route) => IngressItemMapper.ListRoutes(state).FirstOrDefault(r => r.Route == route),
         (state, change) => change switch
         {
-            ObjectChange.Of<Service> { Old: var old, New: var service } => ClaimsOf(old).Union(ClaimsOf(service)),
-            ObjectChange.Of<ServiceTask> { Latest: var task } => ClaimsOf(state.Find(task.ServiceId)),
+            ObjectChange.Of<Service> { Old: var old, New: var service } => GetClaims(old).Union(GetClaims(service)),
+            ObjectChange.Of<ServiceTask> { Latest: var task } => GetClaims(state.Find(task.ServiceId)),
             _ => [],
         },
         ApiJsonContext.Default.ListResponseIngressRouteItem,
         ApiJsonContext.Default.WatchEventIngressRouteItem)
     {
-        PartFor = (_, item, caller) => caller.MaySee(item.Stack) ? item : null,
+        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
     };
 
-    private static IEnumerable<string> ClaimsOf(Service? service) => service?.Spec.Ingress.SelectMany(r => r.Claims) ?? [];
+    private static IEnumerable<string> GetClaims(Service? service) => service?.Spec.Ingress.SelectMany(r => r.Claims) ?? [];
 }

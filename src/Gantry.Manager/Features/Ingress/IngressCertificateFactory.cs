@@ -14,7 +14,7 @@ internal static class IngressCertificateFactory
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(90);
 
     /// <summary>A CA for the cluster's own certificates.</summary>
-    public static StoredIngressCertificate Authority(DataKeyCipher box, DateTimeOffset now)
+    public static StoredIngressCertificate CreateAuthority(DataKeyCipher box, DateTimeOffset now)
     {
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=Gantry ingress CA", pair, HashAlgorithmName.SHA256);
@@ -30,7 +30,7 @@ internal static class IngressCertificateFactory
     {
         using var issuer = X509Certificate2.CreateFromPem(authority.Chain, Encoding.ASCII.GetString(box.Open(authority.SealedKey)));
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = RequestFor(host, pair);
+        var request = CreateRequest(host, pair);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerUse)], false));
@@ -41,7 +41,7 @@ internal static class IngressCertificateFactory
     }
 
     /// <summary>A request for a certificate with one name.</summary>
-    public static CertificateRequest RequestFor(string host, ECDsa pair)
+    public static CertificateRequest CreateRequest(string host, ECDsa pair)
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(host);

@@ -44,7 +44,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
                 var state = store.Current;
                 if (!box.IsLocked)
                 {
-                    var due = RequiredIngressCertificateFinder.Due(state, _time.GetUtcNow());
+                    var due = RequiredIngressCertificateFinder.FindDue(state, _time.GetUtcNow());
                     foreach (var need in due.Where(n => n.Source == IngressCertificateSource.Internal))
                         await SignAsync(need, leadership);
                     if (obtaining.IsCompleted)
@@ -57,7 +57,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
                 }
 
                 await Task.Delay(ShortestPeriod, _time, leadership);
-                await ChangedAsync(state, obtaining, leadership);
+                await WaitForChangeAsync(state, obtaining, leadership);
             }
         }
         finally
@@ -67,11 +67,11 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
     }
 
     /// <summary>Waits for a change of the store, for the end of an attempt that runs, and no longer than <see cref="LongestPeriod"/>.</summary>
-    private async Task ChangedAsync(Snapshot state, Task obtaining, CancellationToken ct)
+    private async Task WaitForChangeAsync(Snapshot state, Task obtaining, CancellationToken ct)
     {
         using var longest = CancellationTokenSource.CreateLinkedTokenSource(ct);
         longest.CancelAfter(LongestPeriod);
-        var changed = store.ChangedAsync(state.Revision, longest.Token);
+        var changed = store.WaitForChangeAsync(state.Revision, longest.Token);
         await (obtaining.IsCompleted ? changed : Task.WhenAny(changed, obtaining)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await longest.CancelAsync();
     }
@@ -82,7 +82,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
             var now = _time.GetUtcNow();
             if (tx.State.FindCertificate(GeneratedIngressCertificateNames.Authority) is not { } authority || authority.ValidUntil <= now)
             {
-                authority = IngressCertificateFactory.Authority(box, now);
+                authority = IngressCertificateFactory.CreateAuthority(box, now);
                 tx.Put(authority);
             }
 
@@ -94,18 +94,18 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
     {
         try
         {
-            using var account = await AccountAsync(ct);
-            using var http = HttpClientOf(acme);
+            using var account = await GetOrCreateAccountKeyAsync(ct);
+            using var http = CreateHttpClient(acme);
             using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var chain = await ObtainAsync(need, new AcmeClient(http, acme.Directory, account, _time), IngressCertificateFactory.RequestFor(need.Host, pair).CreateSigningRequest(), ct);
+            var chain = await ObtainAsync(need, new AcmeClient(http, acme.Directory, account, _time), IngressCertificateFactory.CreateRequest(need.Host, pair).CreateSigningRequest(), ct);
             await ChangeAsync(need, known => IngressCertificateFactory.Read(known, chain, pair.ExportPkcs8PrivateKeyPem(), box), EventType.CertificateIssued, _ => $"The certificate for {need.Host} was issued.", ct);
             LogIssued(need.Host);
         }
         catch (Exception failure) when (failure is not StoreUnavailableException && !ct.IsCancellationRequested)
         {
             // Whatever the server responded: without a pause it would be asked again every second.
-            var (reason, asked) = (ReasonOf(failure), (failure as AcmeException)?.RetryAfter ?? TimeSpan.Zero);
-            await ChangeAsync(need, known => Failed(known, reason, asked), EventType.CertificateFailed, known => $"Could not get a certificate for {need.Host}: {reason} The next attempt is at {known.RetryAt:u}.", ct);
+            var (reason, asked) = (DescribeFailure(failure), (failure as AcmeException)?.RetryAfter ?? TimeSpan.Zero);
+            await ChangeAsync(need, known => WithFailure(known, reason, asked), EventType.CertificateFailed, known => $"Could not get a certificate for {need.Host}: {reason} The next attempt is at {known.RetryAt:u}.", ct);
             LogFailed(need.Host, reason);
         }
     }
@@ -116,7 +116,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         var failures = new List<string>();
         foreach (var (way, port) in new[] { (AcmeClient.OverHttp, HttpPort), (AcmeClient.OverTls, HttpsPort) })
         {
-            if (RequiredIngressCertificateFinder.PublisherOf(store.Current, port) is { } other)
+            if (RequiredIngressCertificateFinder.FindPublisher(store.Current, port) is { } other)
             {
                 failures.Add($"Port {port} is published by service {other}, so the ACME server cannot reach the ingress.");
                 continue;
@@ -124,25 +124,25 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
 
             try
             {
-                return await client.ObtainAsync(need.Host, acme.Email, way, token => ProveAsync(need, new AcmeChallenge(token, client.AnswerTo(token)) { TlsHost = way == AcmeClient.OverTls ? need.Host : null }, ct), request, ct);
+                return await client.ObtainAsync(need.Host, acme.Email, way, token => PublishChallengeAsync(need, new AcmeChallenge(token, client.GetKeyAuthorization(token)) { TlsHost = way == AcmeClient.OverTls ? need.Host : null }, ct), request, ct);
             }
             catch (AcmeException unproven) when (unproven.IsUnproven)
             {
-                failures.Add($"Port {port}: {ReasonOf(unproven)}");
+                failures.Add($"Port {port}: {DescribeFailure(unproven)}");
             }
         }
 
         throw new AcmeException(string.Join(' ', failures));
     }
 
-    private async Task ProveAsync(RequiredIngressCertificate need, AcmeChallenge challenge, CancellationToken ct)
+    private async Task PublishChallengeAsync(RequiredIngressCertificate need, AcmeChallenge challenge, CancellationToken ct)
     {
-        await store.UpdateAsync(tx => tx.Put(KnownOf(tx, need) with { Challenges = [challenge] }), ct);
+        await store.UpdateAsync(tx => tx.Put(GetOrCreateCertificate(tx, need) with { Challenges = [challenge] }), ct);
         await Task.Delay(Spreading, _time, ct);
     }
 
     /// <returns>A sentence.</returns>
-    private static string ReasonOf(Exception failure)
+    private static string DescribeFailure(Exception failure)
     {
         var reason = failure switch
         {
@@ -155,7 +155,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         return reason.EndsWith('.') ? reason : $"{reason}.";
     }
 
-    private StoredIngressCertificate Failed(StoredIngressCertificate known, string reason, TimeSpan asked)
+    private StoredIngressCertificate WithFailure(StoredIngressCertificate known, string reason, TimeSpan asked)
     {
         var wait = FirstRetry * Math.Pow(2, Math.Min(known.Failures, 10));
         wait = wait > LongestRetry ? LongestRetry : wait;
@@ -166,19 +166,19 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         tx =>
         {
             var now = _time.GetUtcNow();
-            var next = change(KnownOf(tx, need)) with { UpdatedAt = now };
+            var next = change(GetOrCreateCertificate(tx, need)) with { UpdatedAt = now };
             tx.Put(next);
             tx.AddEvent(new ClusterEvent(now, type, message(next)));
         },
         ct);
 
-    private StoredIngressCertificate KnownOf(Transaction tx, RequiredIngressCertificate need) =>
+    private StoredIngressCertificate GetOrCreateCertificate(Transaction tx, RequiredIngressCertificate need) =>
         tx.State.FindCertificate(need.Name) ?? new StoredIngressCertificate(need.Name, need.Source, _time.GetUtcNow());
 
     /// <summary>The key of the cluster's account: made once, so that limits and notices of the server stay in one place.</summary>
-    private async Task<ECDsa> AccountAsync(CancellationToken ct)
+    private async Task<ECDsa> GetOrCreateAccountKeyAsync(CancellationToken ct)
     {
-        var name = GeneratedIngressCertificateNames.OfAccount(acme.Directory);
+        var name = GeneratedIngressCertificateNames.GetAccountName(acme.Directory);
         if (store.Current.FindCertificate(name) is not { } account)
         {
             using var made = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -202,26 +202,26 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
 
     private async Task DropUnneededAsync(Snapshot state, CancellationToken ct)
     {
-        if (RequiredIngressCertificateFinder.Unneeded(state, _time.GetUtcNow()).ToList() is { Count: > 0 } unneeded)
+        if (RequiredIngressCertificateFinder.FindUnneeded(state, _time.GetUtcNow()).ToList() is { Count: > 0 } unneeded)
         {
             await store.UpdateAsync(
                 tx =>
                 {
                     foreach (var name in unneeded)
-                        tx.Remove(StoredObjectKey.OfCertificate(name));
+                        tx.Remove(StoredObjectKey.FromCertificate(name));
                 },
                 ct);
         }
     }
 
-    private static HttpClient HttpClientOf(AcmeSettings settings)
+    private static HttpClient CreateHttpClient(AcmeSettings settings)
     {
         var handler = new SocketsHttpHandler();
         if (settings.Roots is { } pem)
         {
             var roots = new X509Certificate2Collection();
             roots.ImportFromPem(pem);
-            handler.SslOptions.CertificateChainPolicy = ClusterCertificateValidator.PolicyOf([.. roots]);
+            handler.SslOptions.CertificateChainPolicy = ClusterCertificateValidator.CreatePolicy([.. roots]);
         }
 
         return new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(30), DefaultRequestHeaders = { { "User-Agent", "gantry" } } };

@@ -9,20 +9,20 @@ namespace Gantry.Manager.Features.Ingress;
 internal static class IngressItemMapper
 {
     /// <summary>Ordered by route.</summary>
-    public static IEnumerable<IngressRouteItem> Routes(Snapshot state) =>
-        state.Services.Where(s => !s.IsRemoved).SelectMany(s => RoutesOf(state, s)).OrderBy(r => r.Route, StringComparer.Ordinal);
+    public static IEnumerable<IngressRouteItem> ListRoutes(Snapshot state) =>
+        state.Services.Where(s => !s.IsRemoved).SelectMany(s => ListServiceRoutes(state, s)).OrderBy(r => r.Route, StringComparer.Ordinal);
 
-    public static IEnumerable<IngressRouteItem> RoutesOf(Snapshot state, Service service) =>
+    public static IEnumerable<IngressRouteItem> ListServiceRoutes(Snapshot state, Service service) =>
         from route in service.Spec.Ingress
-        let backends = state.TasksOf(service.Id).Where(t => t.IsInService && t.Observed.Addresses.Count > 0).Select(t => $"{t.Observed.Addresses[0].Address}:{route.Port}").ToList()
+        let backends = state.GetTasks(service.Id).Where(t => t.IsInService && t.Observed.Addresses.Count > 0).Select(t => $"{t.Observed.Addresses[0].Address}:{route.Port}").ToList()
         from claim in route.Claims
         select new IngressRouteItem(claim, service.FullName, service.IsIngressPaused, route, backends) { Stack = service.Stack };
 
     /// <summary>Without the keys of accounts, which are no certificates.</summary>
-    public static IEnumerable<IngressCertificateItem> Certificates(Snapshot state) =>
-        state.Certificates.Where(c => c.Source != IngressCertificateSource.AcmeAccount).Select(Of);
+    public static IEnumerable<IngressCertificateItem> ListCertificates(Snapshot state) =>
+        state.Certificates.Where(c => c.Source != IngressCertificateSource.AcmeAccount).Select(ToItem);
 
-    public static IngressCertificateItem Of(StoredIngressCertificate certificate)
+    public static IngressCertificateItem ToItem(StoredIngressCertificate certificate)
     {
         var isIssued = certificate.Version > 0;
         return new IngressCertificateItem(

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Finds routes of a stack that would serve nothing, or would not behave as declared. Pure.</summary>
 internal static class IngressRouteValidator
 {
-    public static IEnumerable<string> Problems(Snapshot state, StackSpec stack)
+    public static IEnumerable<string> Validate(Snapshot state, StackSpec stack)
     {
         var routes = stack.Services.SelectMany(s => s.Ingress.Select(r => (Service: s.Name, Route: r))).ToList();
         foreach (var same in routes.SelectMany(r => r.Route.Claims.Select(c => (r.Service, Claim: c))).GroupBy(c => c.Claim).Where(g => g.Count() > 1))

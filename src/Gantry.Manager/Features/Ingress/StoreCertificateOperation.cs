@@ -20,7 +20,7 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
     private ObjectChangeOutcome<StoredIngressCertificate> Apply(Transaction tx, string name, PutCertificateRequest request, Actor actor)
     {
         var now = time.GetUtcNow();
-        if (!NamePattern().IsMatch(name) || name is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal or IngressTlsKeywords.Off or GeneratedIngressCertificateNames.Authority)
+        if (!NameRegex().IsMatch(name) || name is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal or IngressTlsKeywords.Off or GeneratedIngressCertificateNames.Authority)
             return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"'{name}' is not a valid certificate name: use letters, digits and . _ - only. The names {IngressTlsKeywords.Auto}, {IngressTlsKeywords.Internal}, {IngressTlsKeywords.Off} and {GeneratedIngressCertificateNames.Authority} are reserved.");
         StoredIngressCertificate next;
         try
@@ -40,5 +40,5 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
     }
 
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]{0,62}\z")]
-    private static partial Regex NamePattern();
+    private static partial Regex NameRegex();
 }

@@ -13,9 +13,9 @@ internal static class JobLists
 {
     /// <param name="stack">Null: all.</param>
     public static WatchableList<JobItem> Create(string? stack, bool isScheduled, TimeProvider time) => new(
-        state => (stack is null ? state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal) : state.ServicesOf(stack)).Where(s => IsJob(s, isScheduled)).Select(s => JobItemMapper.Of(state, s, time.GetUtcNow())),
+        state => (stack is null ? state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal) : state.GetServices(stack)).Where(s => IsJob(s, isScheduled)).Select(s => JobItemMapper.ToItem(state, s, time.GetUtcNow())),
         item => item.Id.ToString(),
-        (state, id) => state.Find(ServiceId.Parse(id)) is { } service && IsJob(service, isScheduled) ? JobItemMapper.Of(state, service, time.GetUtcNow()) : null,
+        (state, id) => state.Find(ServiceId.Parse(id)) is { } service && IsJob(service, isScheduled) ? JobItemMapper.ToItem(state, service, time.GetUtcNow()) : null,
         (_, change) => change switch
         {
             ObjectChange.Of<Service> { Latest: var service } when (stack is null || service.Stack == stack) => [service.Id.ToString()],
@@ -25,11 +25,11 @@ internal static class JobLists
         ApiJsonContext.Default.ListResponseJobItem,
         ApiJsonContext.Default.WatchEventJobItem)
     {
-        PartFor = (_, item, caller) => caller.MaySee(item.Stack) ? item : null,
+        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
     };
 
     public static WatchableList<JobRun> CreateRunList(ServiceId service) => new(
-        state => state.RunsOf(service),
+        state => state.GetRuns(service),
         run => $"{run.Number}",
         (state, number) => state.FindRun(service, int.Parse(number, CultureInfo.InvariantCulture)),
         (_, change) => change is ObjectChange.Of<JobRun> { Latest: var run } && run.ServiceId == service ? [$"{run.Number}"] : [],

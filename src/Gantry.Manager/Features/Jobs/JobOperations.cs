@@ -25,7 +25,7 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
 
     internal static ObjectChangeOutcome<JobRun> Run(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition)
     {
-        var (service, refusal) = JobOf<JobRun>(context, id, condition);
+        var (service, refusal) = ResolveJob<JobRun>(context, id, condition);
         if (refusal is not null)
             return refusal;
         if (service.IsStopped)
@@ -33,7 +33,7 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
         if (service.WantedReplicas == 0)
             return new ObjectChangeOutcome<JobRun>.Rejected($"Service '{service.FullName}' has 0 completions: there is nothing to run. Scale it with 'gantry service scale {service.FullName}=1'.");
 
-        var run = JobRunQueries.Next(context.Tx.State, service, JobTrigger.Manual, context.Now) with { CreatedBy = context.Actor.Name };
+        var run = JobRunQueries.CreateNextRun(context.Tx.State, service, JobTrigger.Manual, context.Now) with { CreatedBy = context.Actor.Name };
         context.Tx.Put(run);
         context.RecordEvent(EventType.JobRequested, $"{context.Actor} requested {run.Name}.", service.Stack, service.Name);
         return new ObjectChangeOutcome<JobRun>.Succeeded(run);
@@ -41,10 +41,10 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
 
     internal static ObjectChangeOutcome<Service> Cancel(ChangeContext context, ServiceId id, int? number, ServiceEtagPrecondition condition)
     {
-        var (service, refusal) = JobOf<Service>(context, id, condition);
+        var (service, refusal) = ResolveJob<Service>(context, id, condition);
         if (refusal is not null)
             return refusal;
-        var runs = context.Tx.State.RunsOf(id).Where(r => !r.HasFinished && (number is null || r.Number == number)).ToList();
+        var runs = context.Tx.State.GetRuns(id).Where(r => !r.HasFinished && (number is null || r.Number == number)).ToList();
         if (runs.Count == 0)
         {
             return new ObjectChangeOutcome<Service>.Rejected(number is null
@@ -55,7 +55,7 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
         foreach (var run in runs)
         {
             context.Tx.Put(run with { State = JobRunState.Cancelled, Reason = $"Cancelled by {context.Actor}.", FinishedAt = context.Now });
-            context.RecordEvent(EventType.Ended(JobRunState.Cancelled), $"{context.Actor} cancelled {run.Name}.", service.Stack, service.Name);
+            context.RecordEvent(EventType.FromFinalState(JobRunState.Cancelled), $"{context.Actor} cancelled {run.Name}.", service.Stack, service.Name);
         }
 
         return new ObjectChangeOutcome<Service>.Succeeded(service);
@@ -63,7 +63,7 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
 
     internal static ObjectChangeOutcome<Service> Suspend(ChangeContext context, ServiceId id, bool suspend, ServiceEtagPrecondition condition)
     {
-        var (service, refusal) = JobOf<Service>(context, id, condition);
+        var (service, refusal) = ResolveJob<Service>(context, id, condition);
         if (refusal is not null)
             return refusal;
         if (service.Spec.Cron is null)
@@ -77,12 +77,12 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
     }
 
     /// <returns>The service, or why it cannot be used.</returns>
-    private static (Service Service, ObjectChangeOutcome<T>? Refusal) JobOf<T>(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition)
+    private static (Service Service, ObjectChangeOutcome<T>? Refusal) ResolveJob<T>(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition)
     {
         var state = context.Tx.State;
         if (state.Find(id) is not { IsRemoved: false } service)
             return (null!, new ObjectChangeOutcome<T>.NotFound($"Service '{state.Find(id)?.FullName ?? id.ToString()}' was removed."));
-        if (condition.Refuse(state, service) is { } stale)
+        if (condition.Check(state, service) is { } stale)
             return (service, new ObjectChangeOutcome<T>.PreconditionFailed(stale));
         return service.Spec.Mode.IsJob
             ? (service, null)

@@ -19,7 +19,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
 
     public ValueTask<ObjectChangeOutcome<JobRun>> RunAsync(ServiceId id, OneOffCommandRequest request, ServiceEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct) =>
         store.UpdateAsync(
-            tx => tx.State.Find(id) is { } service && caller.RefuseUse(StackHostPrivilegeDetector.Of(tx.State, service)) is { } forbidden
+            tx => tx.State.Find(id) is { } service && caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(tx.State, service)) is { } forbidden
                 ? new ObjectChangeOutcome<JobRun>.Forbidden(forbidden.Reason)
                 : Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), id, request, condition),
             dryRun,
@@ -36,27 +36,27 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
         var tx = context.Tx;
         if (tx.State.Find(id) is not { IsRemoved: false } service)
             return new ObjectChangeOutcome<JobRun>.NotFound("The service was removed.");
-        if (condition.Refuse(tx.State, service) is { } stale)
+        if (condition.Check(tx.State, service) is { } stale)
             return new ObjectChangeOutcome<JobRun>.PreconditionFailed(stale);
         if (service.IsStopped)
             return new ObjectChangeOutcome<JobRun>.Rejected($"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.");
         if (request.Command.Count == 0 && !request.IsOpen)
             return new ObjectChangeOutcome<JobRun>.Rejected("There is no command to run.");
 
-        var own = context.Ids.NextService();
-        var spec = SpecOf(service, $"{service.Name}-run-{own.Value.Shown}", request);
+        var own = context.Ids.CreateServiceId();
+        var spec = BuildSpec(service, $"{service.Name}-run-{own.Value.Shown}", request);
         var made = tx.PutRevised(new Service(own, service.Stack, spec, ServiceOverrides.None, 0, context.Now, context.Now) { OneOffOf = service.Name, AwaitsClient = request.AwaitsClient }, context.Now);
 
         // The exact image that the service runs, also if its tag has moved since.
         if (tx.State.FindRevision(id, service.Revision) is { } from && tx.State.FindRevision(own, made.Revision) is { } to)
             tx.Put(to with { PinnedImage = from.PinnedImage, ImageContent = from.ImageContent, IsLocalImage = from.IsLocalImage });
-        var run = JobRunQueries.Next(tx.State, made, JobTrigger.Manual, context.Now) with { CreatedBy = context.Actor.Name };
+        var run = JobRunQueries.CreateNextRun(tx.State, made, JobTrigger.Manual, context.Now) with { CreatedBy = context.Actor.Name };
         tx.Put(run);
         context.RecordEvent(EventType.JobRequested, $"{context.Actor} requested {run.Name}.", made.Stack, made.Name);
         return new ObjectChangeOutcome<JobRun>.Succeeded(run);
     }
 
-    private static ServiceSpec SpecOf(Service service, string name, OneOffCommandRequest request)
+    private static ServiceSpec BuildSpec(Service service, string name, OneOffCommandRequest request)
     {
         var spec = service.Spec;
         var container = service.Container with

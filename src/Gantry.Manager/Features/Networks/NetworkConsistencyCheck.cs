@@ -11,18 +11,18 @@ internal static class NetworkConsistencyCheck
 {
     private const string Loopback = "127.0.0.1";
 
-    public static IEnumerable<NetworkInconsistency> Of(Snapshot state, IReadOnlyList<NodeNetworkStatus> nodes)
+    public static IEnumerable<NetworkInconsistency> Check(Snapshot state, IReadOnlyList<NodeNetworkStatus> nodes)
     {
         var serving = state.Services.ToDictionary(
             s => s.FullName, s => ServingTaskSelector.Select(state, s.Id, s.ServingRevision).SelectMany(t => t.Observed.Addresses).Where(a => !NetworkSubnetCalculator.IsIpv6(a.Address)).ToList());
         return
             from node in nodes
-            let running = ReachableFrom(state, node, nodes)
-            from finding in OfMesh(node).Concat(OfContainers(state, node)).Concat(OfServices(state, node, running, serving)).Concat(OfIngress(state, node, running, serving))
+            let running = GetReachableAddresses(state, node, nodes)
+            from finding in CheckMesh(node).Concat(CheckContainers(state, node)).Concat(CheckServices(state, node, running, serving)).Concat(CheckIngress(state, node, running, serving))
             select finding;
     }
 
-    private static IEnumerable<NetworkInconsistency> OfMesh(NodeNetworkStatus node)
+    private static IEnumerable<NetworkInconsistency> CheckMesh(NodeNetworkStatus node)
     {
         if (node.Problem is { } problem)
             yield return new NetworkInconsistency(node.Node, null, $"{node.Node}: {problem}");
@@ -33,10 +33,10 @@ internal static class NetworkConsistencyCheck
         }
     }
 
-    private static IEnumerable<NetworkInconsistency> OfContainers(Snapshot state, NodeNetworkStatus node)
+    private static IEnumerable<NetworkInconsistency> CheckContainers(Snapshot state, NodeNetworkStatus node)
     {
         var running = node.Containers.Select(c => c.Address).ToHashSet();
-        return from task in state.FindNode(node.Node) is { } known ? state.TasksOn(known.Id) : []
+        return from task in state.FindNode(node.Node) is { } known ? state.GetTasksOnNode(known.Id) : []
                where task.IsInService
                from address in task.Observed.Addresses
                where !running.Contains(address.Address)
@@ -45,18 +45,18 @@ internal static class NetworkConsistencyCheck
     }
 
     /// <returns>The addresses of the containers that run on this node, and on those that it reaches.</returns>
-    private static HashSet<string> ReachableFrom(Snapshot state, NodeNetworkStatus node, IReadOnlyList<NodeNetworkStatus> nodes)
+    private static HashSet<string> GetReachableAddresses(Snapshot state, NodeNetworkStatus node, IReadOnlyList<NodeNetworkStatus> nodes)
     {
         var reachable = node.Peers.Where(p => p.RoundTripMilliseconds is not null).Select(p => p.Node).Append(node.Node).ToHashSet();
         var running = nodes.Where(n => reachable.Contains(n.Node)).SelectMany(n => n.Containers).Select(c => c.Address).ToHashSet();
 
         // Of a node that did not respond, the manager's record is all that is known.
         var silent = reachable.Except(nodes.Select(n => n.Node)).Select(state.FindNode).OfType<Node>();
-        running.UnionWith(silent.SelectMany(n => state.TasksOn(n.Id)).SelectMany(t => t.Observed.Addresses).Select(a => a.Address));
+        running.UnionWith(silent.SelectMany(n => state.GetTasksOnNode(n.Id)).SelectMany(t => t.Observed.Addresses).Select(a => a.Address));
         return running;
     }
 
-    private static IEnumerable<NetworkInconsistency> OfIngress(Snapshot state, NodeNetworkStatus node, HashSet<string> running, Dictionary<string, List<TaskAddress>> serving)
+    private static IEnumerable<NetworkInconsistency> CheckIngress(Snapshot state, NodeNetworkStatus node, HashSet<string> running, Dictionary<string, List<TaskAddress>> serving)
     {
         if (node.IngressProblem is { } problem)
             yield return new NetworkInconsistency(node.Node, null, $"{node.Node}: {problem}");
@@ -68,11 +68,11 @@ internal static class NetworkConsistencyCheck
             var least = healthy.Where(a => state.FindNetwork(a.Network) is { Spec: { SpansNodes: true, Internal: false } }).CountBy(a => a.Network).Select(n => n.Value).DefaultIfEmpty().Max();
             List<string> addresses = [.. healthy.Select(a => a.Address).Order(StringComparer.Ordinal)];
             if (routed.Backends.Count < least || routed.Backends.Except(addresses).Any())
-                yield return new NetworkInconsistency(node.Node, routed.Service, $"On {node.Node}, the ingress forwards requests for {routed.Service} to {Text(routed.Backends)}, but its healthy replicas have {Text(addresses)}.");
+                yield return new NetworkInconsistency(node.Node, routed.Service, $"On {node.Node}, the ingress forwards requests for {routed.Service} to {FormatAddresses(routed.Backends)}, but its healthy replicas have {FormatAddresses(addresses)}.");
         }
     }
 
-    private static IEnumerable<NetworkInconsistency> OfServices(Snapshot state, NodeNetworkStatus node, HashSet<string> running, Dictionary<string, List<TaskAddress>> serving)
+    private static IEnumerable<NetworkInconsistency> CheckServices(Snapshot state, NodeNetworkStatus node, HashSet<string> running, Dictionary<string, List<TaskAddress>> serving)
     {
         var own = node.Containers.Select(c => c.Address).ToHashSet();
         foreach (var answer in node.Services)
@@ -81,11 +81,11 @@ internal static class NetworkConsistencyCheck
             var expected = (serving.GetValueOrDefault(answer.Service) ?? [])
                 .Where(a => a.Network == answer.Network && (spans ? running : own).Contains(a.Address)).Select(a => a.Address).Order(StringComparer.Ordinal).ToList();
             if (!answer.Names.SequenceEqual(expected))
-                yield return new NetworkInconsistency(node.Node, answer.Service, $"On {node.Node}, DNS resolves {answer.Service} to {Text(answer.Names)}, but its healthy replicas on network {answer.Network} have {Text(expected)}.");
+                yield return new NetworkInconsistency(node.Node, answer.Service, $"On {node.Node}, DNS resolves {answer.Service} to {FormatAddresses(answer.Names)}, but its healthy replicas on network {answer.Network} have {FormatAddresses(expected)}.");
             if (answer.VirtualAddress is { } address && !answer.Targets.SequenceEqual(expected))
-                yield return new NetworkInconsistency(node.Node, answer.Service, $"On {node.Node}, the virtual IP {address} of {answer.Service} forwards to {Text(answer.Targets)}, but its healthy replicas on network {answer.Network} have {Text(expected)}.");
+                yield return new NetworkInconsistency(node.Node, answer.Service, $"On {node.Node}, the virtual IP {address} of {answer.Service} forwards to {FormatAddresses(answer.Targets)}, but its healthy replicas on network {answer.Network} have {FormatAddresses(expected)}.");
         }
     }
 
-    private static string Text(IReadOnlyList<string> addresses) => addresses.Count == 0 ? "no address" : string.Join(", ", addresses);
+    private static string FormatAddresses(IReadOnlyList<string> addresses) => addresses.Count == 0 ? "no address" : string.Join(", ", addresses);
 }

@@ -18,6 +18,6 @@ internal static class NetworkItemMapper
             NodeNameMapper.IndexByName(state, n.Subnets),
             NodeNameMapper.IndexByName(state, n.Problems))
         {
-            Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Of(state, n.Spec)),
+            Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Detect(state, n.Spec)),
         });
 }

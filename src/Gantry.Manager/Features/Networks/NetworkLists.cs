@@ -22,6 +22,6 @@ internal static class NetworkLists
         ApiJsonContext.Default.ListResponseNetworkItem,
         ApiJsonContext.Default.WatchEventNetworkItem)
     {
-        PartFor = (_, item, caller) => caller.MaySee(item.Stack) ? item : null,
+        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
     };
 }

@@ -12,14 +12,14 @@ internal sealed class NetworkRoutes(ControlApiDependencies api) : IApiRoutes
         routes.Read(
             "/v1/network-status",
             "Returns the current network status of each node: its connections to other nodes, and the container addresses to which it routes the traffic for each service.",
-            (http, ct) => new NodeConnectivityCollector(api).ReadAsync(http.QueryText("service"), ct),
+            (http, ct) => new NodeConnectivityCollector(api).ReadAsync(http.GetQueryText("service"), ct),
             ApiJsonContext.Default.ClusterNetworkStatus,
             ("service", "Only report problems of this service (full name), and problems that affect whole nodes."));
         routes.List("/v1/networks", "Returns the networks of the cluster.", _ => networks);
-        routes.One(
+        routes.MapItem(
             "/v1/networks/{network}",
             "Returns the network with this full name, for example shop_default.",
-            (http, state) => (networks.Find(state, http.RouteText("network")) ?? throw ApiProblemFactory.CreateFullNameNotFound("network", http.RouteText("network")), null),
+            (http, state) => (networks.Find(state, http.GetRouteText("network")) ?? throw ApiProblemFactory.CreateFullNameNotFound("network", http.GetRouteText("network")), null),
             ApiJsonContext.Default.NetworkItem);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
         var known = answers.All.Select(a => a.Answer with { Node = a.Node.Name }).ToList();
         return new ClusterNetworkStatus(
             known,
-            [.. NetworkConsistencyCheck.Of(api.Store.Current, known).Where(f => service is null || f.Service is null || f.Service == service)],
+            [.. NetworkConsistencyCheck.Check(api.Store.Current, known).Where(f => service is null || f.Service is null || f.Service == service)],
             answers.Missing);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider ti
     {
         if (tx.State.Find(id) is not { } node)
             return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
-        if (condition.Refuse(node) is { } stale)
+        if (condition.Check(node) is { } stale)
             return new ObjectChangeOutcome<Node>.PreconditionFailed(stale);
         if (node.State == NodeState.Down)
             return new ObjectChangeOutcome<Node>.Succeeded(node);
@@ -32,7 +32,7 @@ internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider ti
             return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} has responded within the last {patience:0.#} s, so it cannot be declared lost. To move its tasks to other nodes, drain it: gantry node drain {node.Name}");
         }
 
-        var lost = NodeLossTracker.Down(node, now);
+        var lost = NodeLossTracker.MarkDown(node, now);
         tx.Put(lost);
         tx.AddEvent(new ClusterEvent(now, EventType.NodeDown, $"{actor} declared node {node.Name} lost: its tasks are replaced on other nodes.") { NodeId = id, Actor = actor.Name, Address = actor.Address });
         return new ObjectChangeOutcome<Node>.Succeeded(lost);

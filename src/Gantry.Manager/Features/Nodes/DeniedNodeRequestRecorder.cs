@@ -21,7 +21,7 @@ internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimePr
     public void Record(NodeId node, string kind, string what)
     {
         LogRefused(node, what);
-        if (IsTurn(node, kind))
+        if (ShouldRecord(node, kind))
             _ = RecordAsync(node, what);
     }
 
@@ -36,7 +36,7 @@ internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimePr
             Record(report.NodeId, "reports", $"The node reported the status of task {foreign.Name}, which does not run on it.");
     }
 
-    private bool IsTurn(NodeId node, string kind)
+    private bool ShouldRecord(NodeId node, string kind)
     {
         var now = time.GetTimestamp();
         lock (_recorded)

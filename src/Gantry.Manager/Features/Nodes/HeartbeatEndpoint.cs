@@ -22,7 +22,7 @@ internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, C
     private static readonly byte[] HeardLine = [.. JsonWithoutDefaults.WriteBytes(Heard), (byte)'\n'];
 
     /// <summary>Returns when the worker has disconnected or must disconnect.</summary>
-    public async Task AnswerAsync(HttpContext http, NodeId node, CancellationToken ct)
+    public async Task HandleAsync(HttpContext http, NodeId node, CancellationToken ct)
     {
         var told = Heard;
         while (true)
@@ -52,22 +52,22 @@ internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, C
         try
         {
             _ = authenticate(http);
-            if (!quota.Takes(node))
+            if (!quota.TryAcquire(node))
             {
                 refusals.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
-                return Refused(NodeRateLimiter.Wait);
+                return CreateRejection(NodeRateLimiter.Wait);
             }
 
-            var answer = await link.HeartbeatAsync(node, JsonWithoutDefaults.Read<Heartbeat>(line.ToArray()), ct);
+            var answer = await link.SendHeartbeatAsync(node, JsonWithoutDefaults.Read<Heartbeat>(line.ToArray()), ct);
             return answer with { Authorities = authority.Fingerprints };
         }
         catch (ApiProblemException unknown)
         {
-            return Refused(unknown.Message);
+            return CreateRejection(unknown.Message);
         }
         catch (JsonException unreadable)
         {
-            return Refused($"Invalid heartbeat: {unreadable.Message}");
+            return CreateRejection($"Invalid heartbeat: {unreadable.Message}");
         }
         catch (WorkerConnectionException unheard)
         {
@@ -92,5 +92,5 @@ internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, C
         to.Write("\n"u8);
     }
 
-    private static HeartbeatResponse Refused(string reason) => new(Problem: reason, IsRefused: true);
+    private static HeartbeatResponse CreateRejection(string reason) => new(Problem: reason, IsRefused: true);
 }

@@ -22,10 +22,10 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
 
     public async Task<NodeJoinOutcome> JoinAsync(JoinRequest request, CancellationToken ct)
     {
-        if (NodeCertificateIssuer.KeyHashOf(request.SigningRequest) is not { } key)
+        if (NodeCertificateIssuer.ComputeKeyHash(request.SigningRequest) is not { } key)
             return new NodeJoinOutcome.Invalid("The certificate signing request is invalid or not signed with its own key.");
         if (request.Hostname.Length is 0 or > LongestName || !request.Hostname.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))
-            return new NodeJoinOutcome.Invalid($"Invalid node name '{Shown(request.Hostname)}': use at most {LongestName} letters, digits, '.', '_' and '-' (set it with gantry worker --name).");
+            return new NodeJoinOutcome.Invalid($"Invalid node name '{SanitizeName(request.Hostname)}': use at most {LongestName} letters, digits, '.', '_' and '-' (set it with gantry worker --name).");
 
         return await store.UpdateAsync(tx => Apply(tx, request, key), ct);
     }
@@ -35,16 +35,16 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
     public JoinResponse? Renew(NodeId id, CertificateRenewalRequest request)
     {
         var state = store.Current;
-        if (state.Find(id) is not { } node || node.KeyHash is null || NodeCertificateIssuer.KeyHashOf(request.SigningRequest) != node.KeyHash)
+        if (state.Find(id) is not { } node || node.KeyHash is null || NodeCertificateIssuer.ComputeKeyHash(request.SigningRequest) != node.KeyHash)
             return null;
-        return Answer(state, node, request.SigningRequest);
+        return CreateResponse(state, node, request.SigningRequest);
     }
 
     /// <summary>
     /// Records which CA issued the node's certificate. Never goes back from the current CA to the previous one, because
     /// of two concurrent requests the one with the older certificate may arrive last.
     /// </summary>
-    public async Task SeenAsync(NodeId id, string issuer, CancellationToken ct)
+    public async Task RecordIssuerAsync(NodeId id, string issuer, CancellationToken ct)
     {
         if (!IsNews(store.Current))
             return;
@@ -70,20 +70,20 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
     {
         var now = time.GetUtcNow();
         if (tx.State.Find(request.TokenId) is not { } token || !Matches(token, request.Secret))
-            return Refuse(tx, request, now, "Unknown join token: it was revoked or mistyped. Create a new one with gantry node token create.");
+            return Reject(tx, request, now, "Unknown join token: it was revoked or mistyped. Create a new one with gantry node token create.");
         if (request.Role != token.Role)
-            return Refuse(tx, request, now, $"This join token is for a {Word(token.Role)}, but the machine wants to join as a {Word(request.Role)}.");
+            return Reject(tx, request, now, $"This join token is for a {FormatRole(token.Role)}, but the machine wants to join as a {FormatRole(request.Role)}.");
 
         var known = tx.State.Nodes.FirstOrDefault(n => n.KeyHash == key);
         var isRepeated = known?.JoinedWith == token.Id;
         if (now >= token.ExpiresAt)
-            return Refuse(tx, request, now, $"This join token expired at {token.ExpiresAt:u}; the time on this manager is {now:u}. Create a new one with gantry node token create.");
+            return Reject(tx, request, now, $"This join token expired at {token.ExpiresAt:u}; the time on this manager is {now:u}. Create a new one with gantry node token create.");
         if (token.UsesLeft <= 0 && !isRepeated)
-            return Refuse(tx, request, now, "This join token has already been used. Create a new one with gantry node token create; --uses N allows several machines.");
+            return Reject(tx, request, now, "This join token has already been used. Create a new one with gantry node token create; --uses N allows several machines.");
 
         var node = known ?? new Node(
-            ids.NextNode(), tx.State.FreeNodeName(request.Hostname), NodeState.Unknown, NodeAvailability.Active,
-            request.Address, ReportedNodeProperties.Unknown, tx.State.FreeNodeIndex(), now);
+            ids.CreateNodeId(), tx.State.FindFreeNodeName(request.Hostname), NodeState.Unknown, NodeAvailability.Active,
+            request.Address, ReportedNodeProperties.Unknown, tx.State.FindFreeNodeIndex(), now);
 
         // Read before the certificate is issued: if the CA is replaced in between, the node is later recorded with the new one.
         tx.Put(node with { KeyHash = key, JoinedWith = token.Id, Address = request.Address, Authority = authority.Fingerprint });
@@ -94,27 +94,27 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
             tx.AddEvent(new ClusterEvent(now, EventType.NodeJoined, $"Node {node.Name} ({request.Address}) {again} with token {token.Id.Value.Shown}.") { NodeId = node.Id });
         }
 
-        return new NodeJoinOutcome.JoinAccepted(Answer(tx.State, node, request.SigningRequest));
+        return new NodeJoinOutcome.JoinAccepted(CreateResponse(tx.State, node, request.SigningRequest));
     }
 
-    private JoinResponse Answer(Snapshot state, Node node, string signingRequest) => new(
+    private JoinResponse CreateResponse(Snapshot state, Node node, string signingRequest) => new(
         node.Id, node.Name, state.Settings.ClusterId.ToString(), _signer.Issue(signingRequest, node.Id), authority.CertificatePem, managers())
     {
         IssuedAt = time.GetUtcNow(),
     };
 
-    private static NodeJoinOutcome.Forbidden Refuse(Transaction tx, JoinRequest request, DateTimeOffset now, string reason)
+    private static NodeJoinOutcome.Forbidden Reject(Transaction tx, JoinRequest request, DateTimeOffset now, string reason)
     {
         // Nothing is recorded for an unknown token: guessing tokens would fill the events.
         if (tx.State.Find(request.TokenId) is not null)
-            tx.AddEvent(new ClusterEvent(now, EventType.NodeRefused, $"Rejected the join request of machine {Shown(request.Hostname)}: {reason}"));
+            tx.AddEvent(new ClusterEvent(now, EventType.NodeRefused, $"Rejected the join request of machine {SanitizeName(request.Hostname)}: {reason}"));
         return new NodeJoinOutcome.Forbidden(reason);
     }
 
     private static bool Matches(JoinToken token, string secret) =>
         CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(secret)), token.SecretHash);
 
-    private static string Word(NodeRole role) => role switch
+    private static string FormatRole(NodeRole role) => role switch
     {
         NodeRole.Worker => "worker",
         NodeRole.Manager => "manager",
@@ -122,7 +122,7 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
         _ => throw new ArgumentOutOfRangeException(nameof(role), role, "No such role."),
     };
 
-    private static string Shown(string name) => new([.. name.Take(LongestName).Where(c => !char.IsControl(c))]);
+    private static string SanitizeName(string name) => new([.. name.Take(LongestName).Where(c => !char.IsControl(c))]);
 }
 
 /// <summary>The result of a machine's request to join. A closed set: the constructor is private.</summary>

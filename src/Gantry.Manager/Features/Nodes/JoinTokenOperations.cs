@@ -21,16 +21,16 @@ internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, Clu
     public async ValueTask<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>> CreateAsync(
         NodeRole role, TimeSpan life, int uses, JoinTokenEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
     {
-        if (Problem(role, life, uses) is { } wrong)
+        if (Validate(role, life, uses) is { } wrong)
             return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(wrong);
 
         var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
         var now = time.GetUtcNow();
-        var token = new JoinToken(ids.NextJoinToken(), role, SHA256.HashData(Encoding.UTF8.GetBytes(secret)), now, now + life, uses, actor.Name);
+        var token = new JoinToken(ids.CreateJoinTokenId(), role, SHA256.HashData(Encoding.UTF8.GetBytes(secret)), now, now + life, uses, actor.Name);
         return await store.UpdateAsync<ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>>(
             tx =>
             {
-                if (condition.Refuse(tx.State, id: null) is { } stale)
+                if (condition.Check(tx.State, id: null) is { } stale)
                     return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.PreconditionFailed(stale);
                 ForgetOld(tx, now);
                 tx.Put(token);
@@ -47,7 +47,7 @@ internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, Clu
             {
                 if (tx.State.Find(id) is not { } token)
                     return new ObjectChangeOutcome<JoinToken>.NotFound($"Join token '{id}' not found. List join tokens with 'gantry node token ls'.");
-                if (condition.Refuse(tx.State, id) is { } stale)
+                if (condition.Check(tx.State, id) is { } stale)
                     return new ObjectChangeOutcome<JoinToken>.PreconditionFailed(stale);
                 tx.Remove(id);
                 tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.JoinTokenRevoked, $"{actor} revoked join token {id.Value.Shown}.") { Actor = actor.Name, Address = actor.Address });
@@ -56,7 +56,7 @@ internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, Clu
             dryRun,
             ct);
 
-    private static string? Problem(NodeRole role, TimeSpan life, int uses)
+    private static string? Validate(NodeRole role, TimeSpan life, int uses)
     {
         if (role != NodeRole.Worker)
             return "Machines can only join as workers: a cluster that stores its state in SQLite has a single manager.";

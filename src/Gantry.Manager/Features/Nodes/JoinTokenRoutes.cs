@@ -12,12 +12,12 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
     public void Map(ApiRouteTable routes)
     {
         routes.List("/v1/join-tokens", "Returns all join tokens, without the text that machines need to join.", _ => NodeLists.CreateJoinTokenList(api.Time));
-        routes.Answer(
+        routes.MapMutation(
             HttpMethods.Post,
             "/v1/join-tokens",
             new RouteMetadata(AccessLevel.Admin, "Creates a join token. The complete token is only included in this response.") { Request = typeof(CreateJoinTokenRequest), Response = typeof(NewJoinToken) },
             request => CreateAsync(request));
-        routes.Answer(
+        routes.MapMutation(
             HttpMethods.Delete,
             "/v1/join-tokens/{joinToken}",
             new RouteMetadata(AccessLevel.Admin, "Revokes a join token. Machines that have already joined stay in the cluster.") { Response = typeof(JoinTokenItem) },
@@ -27,16 +27,16 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
     private async Task<ApiResponse> CreateAsync(MutatingApiRequest request)
     {
         var asked = request.Read<CreateJoinTokenRequest>();
-        var (token, text) = ChangeResponseMapper.Done(await joinTokens.CreateAsync(
+        var (token, text) = ChangeResponseMapper.GetResultOrThrow(await joinTokens.CreateAsync(
             asked.Role, TimeSpan.FromSeconds(asked.LifeSeconds), asked.Uses, request.JoinTokenCondition, request.Actor, request.IsDryRun, request.Aborted));
-        var made = new NewJoinToken(JoinTokenItemMapper.Of(token, api.Time.GetUtcNow()), text.ToString(), api.Managers());
+        var made = new NewJoinToken(JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()), text.ToString(), api.Managers());
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(made, ApiJsonContext.Default.NewJoinToken));
     }
 
     private async Task<ApiResponse> RevokeAsync(MutatingApiRequest request)
     {
-        var id = api.Store.Current.JoinTokenNamed(request.Http.RouteText("joinToken")).Id;
-        var token = ChangeResponseMapper.Done(await joinTokens.RevokeAsync(id, request.JoinTokenCondition, request.Actor, request.IsDryRun, request.Aborted));
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(JoinTokenItemMapper.Of(token, api.Time.GetUtcNow()), ApiJsonContext.Default.JoinTokenItem));
+        var id = api.Store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
+        var token = ChangeResponseMapper.GetResultOrThrow(await joinTokens.RevokeAsync(id, request.JoinTokenCondition, request.Actor, request.IsDryRun, request.Aborted));
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()), ApiJsonContext.Default.JoinTokenItem));
     }
 }

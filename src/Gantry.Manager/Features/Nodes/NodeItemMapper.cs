@@ -10,7 +10,7 @@ internal static class NodeItemMapper
 {
     /// <param name="current">The node of this server; null when it has no worker.</param>
     /// <param name="usages">The last reported resource usage of the nodes.</param>
-    public static NodeItem Of(Snapshot state, Node node, NodeId? current, NodeResourceUsageCache usages) => new(
+    public static NodeItem ToItem(Snapshot state, Node node, NodeId? current, NodeResourceUsageCache usages) => new(
         node.Id,
         node.Name,
         node.State,
@@ -19,14 +19,14 @@ internal static class NodeItemMapper
         node.IsManager,
         node.Id == current,
         node.Facts,
-        usages.Of(node),
-        state.HeldOn(node.Id),
-        state.HoldingOn(node.Id),
-        NodeDiskPressureDetector.ProblemOf(node),
+        usages.GetUsage(node),
+        state.GetReservedResources(node.Id),
+        state.CountReservingTasks(node.Id),
+        NodeDiskPressureDetector.FindProblem(node),
         node.Labels,
         node.CreatedAt)
     {
         IngressProblem = node.IngressProblem,
-        CpuLastHour = usages.History.CpuLastHour(node.Id),
+        CpuLastHour = usages.History.GetCpuLastHour(node.Id),
     };
 }

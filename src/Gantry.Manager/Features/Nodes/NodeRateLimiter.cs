@@ -22,7 +22,7 @@ internal sealed class NodeRateLimiter(TimeProvider time)
 
     private readonly ConcurrentDictionary<NodeId, TokenBucket> _buckets = new();
 
-    public bool Takes(NodeId node)
+    public bool TryAcquire(NodeId node)
     {
         var now = time.GetTimestamp();
         var bucket = _buckets.GetOrAdd(node, _ => new TokenBucket(Most, now));

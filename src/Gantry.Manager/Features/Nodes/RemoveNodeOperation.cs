@@ -23,7 +23,7 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
     {
         if (tx.State.Find(id) is not { } node)
             return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
-        if (condition.Refuse(node) is { } stale)
+        if (condition.Check(node) is { } stale)
             return new ObjectChangeOutcome<Node>.PreconditionFailed(stale);
         if (node is { IsManager: true, KeyHash: null })
             return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} is the server's own worker and cannot be removed. To stop running tasks on it, drain it: gantry node drain {node.Name}");
@@ -31,8 +31,8 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             return new ObjectChangeOutcome<Node>.Rejected(loss);
 
         tx.Remove(id);
-        tx.Remove(StoredObjectKey.OfImages(id));
-        var tasks = tx.Base.HoldingOn(id);
+        tx.Remove(StoredObjectKey.FromImages(id));
+        var tasks = tx.Base.CountReservingTasks(id);
         var rest = tasks == 0 ? "" : $" Its {(tasks == 1 ? "task is" : $"{tasks} tasks are")} replaced on other nodes.";
         tx.AddEvent(new ClusterEvent(now, EventType.NodeRemoved, $"{actor} removed node {node.Name}.{rest}") { NodeId = id, Actor = actor.Name, Address = actor.Address });
         return new ObjectChangeOutcome<Node>.Succeeded(node);
@@ -41,16 +41,16 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
     /// <returns>What would be lost, and how to proceed; null when nothing would be.</returns>
     private static string? WouldLose(Snapshot state, Node node)
     {
-        var tasks = state.HoldingOn(node.Id);
+        var tasks = state.CountReservingTasks(node.Id);
         var isIdle = tasks == 0 && (node.Availability == NodeAvailability.Drain || node.State == NodeState.Unknown);
         if (node.State == NodeState.Down || isIdle)
-            return DataOf(state, node);
+            return DescribeVolumeData(state, node);
         return node.Availability == NodeAvailability.Drain
             ? $"Node {node.Name} is drained but still has {(tasks == 1 ? "a task" : $"{tasks} tasks")}. Run 'gantry node drain {node.Name}' to see which tasks are left and why. Use --force to remove the node anyway; its tasks are then replaced on other nodes."
             : $"Node {node.Name} is not down and may still run tasks. Drain it first with 'gantry node drain {node.Name}'. Use --force to remove it anyway; its tasks are then replaced on other nodes.";
     }
 
-    private static string? DataOf(Snapshot state, Node node)
+    private static string? DescribeVolumeData(Snapshot state, Node node)
     {
         var volumes = state.Volumes.Where(v => !v.IsRemoved && v.FindHome(node.Id) is { } home && (home.Slots.Count > 0 || v.Homes.Count == 1)).Select(v => v.Name).ToList();
         if (volumes.Count == 0)

@@ -22,12 +22,12 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
     {
         if (tx.State.Find(id) is not { } node)
             return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
-        if (condition.Refuse(node) is { } stale)
+        if (condition.Check(node) is { } stale)
             return new ObjectChangeOutcome<Node>.PreconditionFailed(stale);
         if (FindAvailabilityProblem(tx.State, node, request, now) is { } problem)
             return new ObjectChangeOutcome<Node>.Rejected(problem);
 
-        var labels = Labels(node, request);
+        var labels = MergeLabels(node, request);
         if (labels.Count > MostLabels || labels.Any(l => l.Key.Length is 0 or > LongestLabel || l.Value.Length > LongestLabel))
             return new ObjectChangeOutcome<Node>.Rejected($"A node can have at most {MostLabels} labels, with names and values of at most {LongestLabel} characters and no empty names.");
 
@@ -58,7 +58,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             : null;
     }
 
-    private static SortedDictionary<string, string> Labels(Node node, NodeUpdateRequest request)
+    private static SortedDictionary<string, string> MergeLabels(Node node, NodeUpdateRequest request)
     {
         var labels = new SortedDictionary<string, string>(node.Labels.ToDictionary(), StringComparer.Ordinal);
         foreach (var name in request.LabelRemove ?? [])

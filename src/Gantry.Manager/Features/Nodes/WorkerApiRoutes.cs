@@ -27,53 +27,53 @@ internal sealed class WorkerApiRoutes(
 
     public void Map(ApiRouteTable routes)
     {
-        routes.Link(HttpMethods.Get, "/v1/link/authority", AccessLevel.Public, "Returns the CA certificates of the cluster, starting with the one that signs. A joining machine checks them against its join token before it sends anything.", (http, ct) =>
+        routes.MapWorkerRoute(HttpMethods.Get, "/v1/link/authority", AccessLevel.Public, "Returns the CA certificates of the cluster, starting with the one that signs. A joining machine checks them against its join token before it sends anything.", (http, ct) =>
         {
             http.Response.ContentType = MediaTypeNames.Text.Plain;
             http.Response.Headers[ClusterIdHeader.Cluster] = store.Current.Settings.ClusterId.ToString();
             return http.Response.WriteAsync(authority.CertificatePem, ct);
         });
-        routes.Link(HttpMethods.Post, "/v1/link/join", AccessLevel.Public, "Joins a machine to the cluster with a join token.", JoinAsync);
-        OfNode(routes, HttpMethods.Post, "renew", "Renews the node's certificate.", RenewAsync);
-        OfNode(routes, HttpMethods.Post, "hello", "Opens a session.", async (http, _, ct) =>
-            await AnswerAsync(http, await link.HelloAsync(await OwnAsync<WorkerHello>(http, hello => hello.NodeId, ct), ct), ct));
-        OfNode(routes, HttpMethods.Get, "assignments", "Streams the tasks that the node should run: first the full set, then each change.", SendAsync);
-        OfNode(routes, HttpMethods.Post, "reports", "Reports the status of the node's tasks.", async (http, _, ct) =>
+        routes.MapWorkerRoute(HttpMethods.Post, "/v1/link/join", AccessLevel.Public, "Joins a machine to the cluster with a join token.", JoinAsync);
+        MapNodeRoute(routes, HttpMethods.Post, "renew", "Renews the node's certificate.", RenewAsync);
+        MapNodeRoute(routes, HttpMethods.Post, "hello", "Opens a session.", async (http, _, ct) =>
+            await WriteJsonAsync(http, await link.RegisterAsync(await ReadNodeBodyAsync<WorkerHello>(http, hello => hello.NodeId, ct), ct), ct));
+        MapNodeRoute(routes, HttpMethods.Get, "assignments", "Streams the tasks that the node should run: first the full set, then each change.", SendAsync);
+        MapNodeRoute(routes, HttpMethods.Post, "reports", "Reports the status of the node's tasks.", async (http, _, ct) =>
         {
-            var report = await OwnAsync<TaskStatusReport>(http, report => report.NodeId, ct);
+            var report = await ReadNodeBodyAsync<TaskStatusReport>(http, report => report.NodeId, ct);
             refusals.RecordForeignTasks(report);
-            await DoneAsync(http, link.ReportAsync(report, ct));
+            await RespondWhenDoneAsync(http, link.ReportAsync(report, ct));
         });
-        OfNode(routes, HttpMethods.Post, "pulse", "Streams heartbeats, one per line. The response has one line for each heartbeat, with the accepted CAs if they have changed.", async (http, node, ct) =>
+        MapNodeRoute(routes, HttpMethods.Post, "pulse", "Streams heartbeats, one per line. The response has one line for each heartbeat, with the accepted CAs if they have changed.", async (http, node, ct) =>
         {
             await BeginBothWaysAsync(http, ct);
-            await pulses.AnswerAsync(http, node, ct);
+            await pulses.HandleAsync(http, node, ct);
         });
-        OfNode(routes, HttpMethods.Post, "tell", "Reports the node's hardware, Docker version and resource usage.", async (http, _, ct) =>
-            await DoneAsync(http, link.ReportAsync(await OwnAsync<NodeReport>(http, report => report.NodeId, ct), ct)));
-        OfNode(routes, HttpMethods.Get, "logins/{host}", "Returns the registry login for one image pull.", LoginAsync);
-        OfNode(routes, HttpMethods.Get, "files/{kind}/{name}/{version}", "Returns a version of a secret or config for a task.", (http, node, ct) => SecretAsync(http, node, expands: true, ct));
-        OfNode(routes, HttpMethods.Get, "secrets/{kind}/{name}/{version}", "Returns the value of one version of a secret or config. Only workers of older releases use it; they do not support templates.", (http, node, ct) => SecretAsync(http, node, expands: false, ct));
-        OfNode(routes, HttpMethods.Post, "streams/{id}", "Opens a bidirectional stream that the manager has requested.", async (http, node, ct) =>
-            await JoinAsync(http, await link.OpenStreamAsync(node, http.RouteText("id"), ct), ct));
-        OfNode(routes, HttpMethods.Post, "images", "Opens a bidirectional stream through which the node receives an image from another node.", async (http, node, ct) =>
+        MapNodeRoute(routes, HttpMethods.Post, "tell", "Reports the node's hardware, Docker version and resource usage.", async (http, _, ct) =>
+            await RespondWhenDoneAsync(http, link.ReportAsync(await ReadNodeBodyAsync<NodeReport>(http, report => report.NodeId, ct), ct)));
+        MapNodeRoute(routes, HttpMethods.Get, "logins/{host}", "Returns the registry login for one image pull.", ServeRegistryLoginAsync);
+        MapNodeRoute(routes, HttpMethods.Get, "files/{kind}/{name}/{version}", "Returns a version of a secret or config for a task.", (http, node, ct) => ServeSecretAsync(http, node, expands: true, ct));
+        MapNodeRoute(routes, HttpMethods.Get, "secrets/{kind}/{name}/{version}", "Returns the value of one version of a secret or config. Only workers of older releases use it; they do not support templates.", (http, node, ct) => ServeSecretAsync(http, node, expands: false, ct));
+        MapNodeRoute(routes, HttpMethods.Post, "streams/{id}", "Opens a bidirectional stream that the manager has requested.", async (http, node, ct) =>
+            await JoinAsync(http, await link.OpenStreamAsync(node, http.GetRouteText("id"), ct), ct));
+        MapNodeRoute(routes, HttpMethods.Post, "images", "Opens a bidirectional stream through which the node receives an image from another node.", async (http, node, ct) =>
             await JoinAsync(http, await link.OpenImageStreamAsync(node, ct), ct));
     }
 
-    private void OfNode(ApiRouteTable routes, string method, string name, string summary, Func<HttpContext, NodeId, CancellationToken, Task> answer) =>
-        routes.Link(method, $"{Own}/{name}", AccessLevel.Node, summary, async (http, ct) =>
+    private void MapNodeRoute(ApiRouteTable routes, string method, string name, string summary, Func<HttpContext, NodeId, CancellationToken, Task> answer) =>
+        routes.MapWorkerRoute(method, $"{Own}/{name}", AccessLevel.Node, summary, async (http, ct) =>
         {
             var caller = http.Caller;
             var node = caller.Node ?? throw new InvalidOperationException("The caller of a worker route is not a node.");
-            if (!quota.Takes(node))
+            if (!quota.TryAcquire(node))
             {
                 refusals.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
                 http.Response.Headers.RetryAfter = "1";
-                throw ApiProblemFactory.TooManyRequests(NodeRateLimiter.Wait);
+                throw ApiProblemFactory.CreateTooManyRequests(NodeRateLimiter.Wait);
             }
 
             if (caller.Authority is { } authority)
-                await admission.SeenAsync(node, authority, ct);
+                await admission.RecordIssuerAsync(node, authority, ct);
             try
             {
                 await answer(http, node, ct);
@@ -82,7 +82,7 @@ internal sealed class WorkerApiRoutes(
             {
                 if (!refused.IsOnRecord)
                     refusals.Record(node, name, refused.Message);
-                throw ApiProblemFactory.Forbidden(refused.Message);
+                throw ApiProblemFactory.CreateForbidden(refused.Message);
             }
         });
 
@@ -91,20 +91,20 @@ internal sealed class WorkerApiRoutes(
         var answer = await admission.JoinAsync(await ReadAsync<JoinRequest>(http, ct), ct) switch
         {
             NodeJoinOutcome.JoinAccepted admitted => admitted.Answer,
-            NodeJoinOutcome.Forbidden forbidden => throw ApiProblemFactory.Forbidden(forbidden.Reason),
-            NodeJoinOutcome.Invalid invalid => throw ApiProblemFactory.InvalidRequest(invalid.Reason),
+            NodeJoinOutcome.Forbidden forbidden => throw ApiProblemFactory.CreateForbidden(forbidden.Reason),
+            NodeJoinOutcome.Invalid invalid => throw ApiProblemFactory.CreateInvalidRequest(invalid.Reason),
             var other => throw new InvalidOperationException($"Unexpected result of the join request: {other}."),
         };
-        await AnswerAsync(http, answer, ct);
+        await WriteJsonAsync(http, answer, ct);
     }
 
     private async Task RenewAsync(HttpContext http, NodeId node, CancellationToken ct) =>
-        await AnswerAsync(http, admission.Renew(node, await ReadAsync<CertificateRenewalRequest>(http, ct)) ?? throw Refused(node), ct);
+        await WriteJsonAsync(http, admission.Renew(node, await ReadAsync<CertificateRenewalRequest>(http, ct)) ?? throw RejectRenewal(node), ct);
 
-    private ApiProblemException Refused(NodeId node)
+    private ApiProblemException RejectRenewal(NodeId node)
     {
         refusals.Record(node, "renew", "The node requested a certificate for a different key.");
-        return ApiProblemFactory.Forbidden($"Node {node} requested a certificate for a different key. To use a new key, join the machine as a new node with a join token.");
+        return ApiProblemFactory.CreateForbidden($"Node {node} requested a certificate for a different key. To use a new key, join the machine as a new node with a join token.");
     }
 
     private async Task SendAsync(HttpContext http, NodeId node, CancellationToken ct)
@@ -118,23 +118,23 @@ internal sealed class WorkerApiRoutes(
         }
     }
 
-    private async Task LoginAsync(HttpContext http, NodeId node, CancellationToken ct)
+    private async Task ServeRegistryLoginAsync(HttpContext http, NodeId node, CancellationToken ct)
     {
-        if (await link.LoginForAsync(node, http.RouteText("host"), ct) is { } login)
-            await AnswerAsync(http, login, ct);
+        if (await link.GetRegistryLoginAsync(node, http.GetRouteText("host"), ct) is { } login)
+            await WriteJsonAsync(http, login, ct);
         else
             http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private async Task SecretAsync(HttpContext http, NodeId node, bool expands, CancellationToken ct)
+    private async Task ServeSecretAsync(HttpContext http, NodeId node, bool expands, CancellationToken ct)
     {
-        if (!Enum.TryParse<SecretKind>(http.RouteText("kind"), out var kind) || !int.TryParse(http.RouteText("version"), CultureInfo.InvariantCulture, out var version))
-            throw ApiProblemFactory.InvalidRequest("The path must contain a valid kind and a version number.");
+        if (!Enum.TryParse<SecretKind>(http.GetRouteText("kind"), out var kind) || !int.TryParse(http.GetRouteText("version"), CultureInfo.InvariantCulture, out var version))
+            throw ApiProblemFactory.CreateInvalidRequest("The path must contain a valid kind and a version number.");
 
-        if (!expands && SecretConsumerFinder.IsTemplateOn(store.Current, node, kind, http.RouteText("name"), version))
-            throw ApiProblemFactory.Conflict($"The {SecretKindNames.Of(kind)} {http.RouteText("name")} is a template, which needs a newer version of Gantry on this node. Upgrade Gantry on the node.");
-        if (await link.SecretForAsync(node, kind, http.RouteText("name"), version, ct) is { } value)
-            await AnswerAsync(http, value, ct);
+        if (!expands && SecretConsumerFinder.IsTemplateOn(store.Current, node, kind, http.GetRouteText("name"), version))
+            throw ApiProblemFactory.CreateConflict($"The {SecretKindNames.Format(kind)} {http.GetRouteText("name")} is a template, which needs a newer version of Gantry on this node. Upgrade Gantry on the node.");
+        if (await link.GetSecretAsync(node, kind, http.GetRouteText("name"), version, ct) is { } value)
+            await WriteJsonAsync(http, value, ct);
         else
             http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
@@ -160,7 +160,7 @@ internal sealed class WorkerApiRoutes(
     }
 
     /// <summary>Reads the body, and verifies that it concerns the node that sent it.</summary>
-    private static async Task<T> OwnAsync<T>(HttpContext http, Func<T, NodeId> nodeOf, CancellationToken ct)
+    private static async Task<T> ReadNodeBodyAsync<T>(HttpContext http, Func<T, NodeId> nodeOf, CancellationToken ct)
     {
         var body = await ReadAsync<T>(http, ct);
         var node = http.Caller.Node;
@@ -177,13 +177,13 @@ internal sealed class WorkerApiRoutes(
         return JsonWithoutDefaults.Read<T>(body.GetBuffer().AsSpan(0, (int)body.Length));
     }
 
-    private static Task AnswerAsync<T>(HttpContext http, T answer, CancellationToken ct)
+    private static Task WriteJsonAsync<T>(HttpContext http, T answer, CancellationToken ct)
     {
         http.Response.ContentType = MediaTypeNames.Application.Json;
         return http.Response.Body.WriteAsync(JsonWithoutDefaults.WriteBytes(answer), ct).AsTask();
     }
 
-    private static async Task DoneAsync(HttpContext http, Task done)
+    private static async Task RespondWhenDoneAsync(HttpContext http, Task done)
     {
         await done;
         http.Response.StatusCode = StatusCodes.Status204NoContent;

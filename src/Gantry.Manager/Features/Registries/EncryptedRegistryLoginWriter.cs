@@ -11,11 +11,11 @@ namespace Gantry.Manager.Features.Registries;
 internal sealed class EncryptedRegistryLoginWriter(DataKeyCipher secrets, TimeProvider time)
 {
     /// <param name="caller">All stacks pull with a login: whoever may change one of them adds logins, but replaces none.</param>
-    public IReadOnlyList<StoredRegistryLogin> Sealed(Snapshot state, IReadOnlyList<RegistryLogin> logins, Caller caller) =>
+    public IReadOnlyList<StoredRegistryLogin> Encrypt(Snapshot state, IReadOnlyList<RegistryLogin> logins, Caller caller) =>
         [.. logins.Where(l => caller.Stack is null || state.FindRegistry(l.Host) is null).Select(l => new StoredRegistryLogin(l.Host, l.Username, secrets.Seal(JsonWithoutDefaults.WriteBytes(l)), time.GetUtcNow()))];
 
     // Encryption gives different bytes every time: a known login must not look like a change.
-    public void Keep(ChangeContext context, IReadOnlyList<StoredRegistryLogin> logins)
+    public void Store(ChangeContext context, IReadOnlyList<StoredRegistryLogin> logins)
     {
         foreach (var login in logins)
         {

@@ -15,8 +15,8 @@ internal sealed class RegistryRoutes(StoreRegistryLoginOperation loginRegistry, 
     public void Map(ApiRouteTable routes)
     {
         routes.List("/v1/registries", "Returns the registries for which a login is stored.", _ => RegistryLists.Create());
-        routes.One("/v1/registries/{host}", "Returns the login for a registry, without its password.", Read, ApiJsonContext.Default.RegistryItem);
-        routes.Answer(
+        routes.MapItem("/v1/registries/{host}", "Returns the login for a registry, without its password.", Read, ApiJsonContext.Default.RegistryItem);
+        routes.MapMutation(
             HttpMethods.Put,
             "/v1/registries/{host}",
             new RouteMetadata(AccessLevel.Admin, "Checks and stores a registry login. A dry run does not check it.")
@@ -25,8 +25,8 @@ internal sealed class RegistryRoutes(StoreRegistryLoginOperation loginRegistry, 
                 Response = typeof(RegistryItem),
                 Headers = ApiRouteTable.CreationHeaders,
             },
-            request => LoginAsync(request));
-        routes.Answer(
+            request => LogInAsync(request));
+        routes.MapMutation(
             HttpMethods.Delete,
             "/v1/registries/{host}",
             new RouteMetadata(AccessLevel.Admin, "Removes the stored login for a registry.") { Response = typeof(RegistryItem), Headers = ApiRouteTable.CreationHeaders },
@@ -35,25 +35,25 @@ internal sealed class RegistryRoutes(StoreRegistryLoginOperation loginRegistry, 
 
     private static (RegistryItem, string?) Read(HttpContext http, Snapshot state)
     {
-        var host = http.RouteText("host");
-        var item = RegistryLists.Create().Find(state, host) ?? throw ApiProblemFactory.NotFound($"No login for registry '{host}' found. List logins with 'gantry registry ls'.");
-        return (item, $"\"{state.ModifiedAt(StoredObjectKey.OfRegistry(host))}\"");
+        var host = http.GetRouteText("host");
+        var item = RegistryLists.Create().Find(state, host) ?? throw ApiProblemFactory.CreateNotFound($"No login for registry '{host}' found. List logins with 'gantry registry ls'.");
+        return (item, $"\"{state.GetModifiedRevision(StoredObjectKey.FromRegistry(host))}\"");
     }
 
-    private async Task<ApiResponse> LoginAsync(MutatingApiRequest request)
+    private async Task<ApiResponse> LogInAsync(MutatingApiRequest request)
     {
         var body = request.Read<RegistryLoginRequest>();
-        var login = new RegistryLogin(request.Http.RouteText("host"), body.Username, body.Password);
-        return Of(await loginRegistry.RunAsync(login, request.RegistryCondition, request.Actor, request.IsDryRun, request.Aborted));
+        var login = new RegistryLogin(request.Http.GetRouteText("host"), body.Username, body.Password);
+        return ToResponse(await loginRegistry.RunAsync(login, request.RegistryCondition, request.Actor, request.IsDryRun, request.Aborted));
     }
 
     private async Task<ApiResponse> RemoveAsync(MutatingApiRequest request) =>
-        Of(await removeRegistry.RunAsync(
-            request.Http.RouteText("host"), request.RegistryCondition, request.Actor, request.IsDryRun, request.Aborted));
+        ToResponse(await removeRegistry.RunAsync(
+            request.Http.GetRouteText("host"), request.RegistryCondition, request.Actor, request.IsDryRun, request.Aborted));
 
-    private static ApiResponse Of(ObjectChangeOutcome<StoredRegistryLogin> outcome)
+    private static ApiResponse ToResponse(ObjectChangeOutcome<StoredRegistryLogin> outcome)
     {
-        var registry = ChangeResponseMapper.Done(outcome);
+        var registry = ChangeResponseMapper.GetResultOrThrow(outcome);
         var item = new RegistryItem(registry.Host, registry.Username, registry.UpdatedAt);
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.RegistryItem));
     }

@@ -16,7 +16,7 @@ internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvide
     {
         if (tx.State.FindRegistry(host) is not { } registry)
             return new ObjectChangeOutcome<StoredRegistryLogin>.NotFound($"No login for registry '{host}' found. List logins with 'gantry registry ls'.");
-        if (condition.Refuse(tx.State, host) is { } stale)
+        if (condition.Check(tx.State, host) is { } stale)
             return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(stale);
 
         tx.Remove(registry);

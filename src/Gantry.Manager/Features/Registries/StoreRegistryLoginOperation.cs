@@ -20,9 +20,9 @@ internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCiphe
     public async ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
         RegistryLogin login, RegistryLoginEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
     {
-        if (HostProblem(login.Host) is { } unusable)
+        if (ValidateHost(login.Host) is { } unusable)
             return new ObjectChangeOutcome<StoredRegistryLogin>.Rejected(unusable);
-        if (condition.Refuse(store.Current, login.Host) is { } stale)
+        if (condition.Check(store.Current, login.Host) is { } stale)
             return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(stale);
         if (dryRun)
             return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow()));
@@ -33,7 +33,7 @@ internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCiphe
         return await store.UpdateAsync(tx => Apply(tx, registry, condition, actor), ct);
     }
 
-    internal static string? HostProblem(string host) =>
+    internal static string? ValidateHost(string host) =>
         host.Length is > 0 and < 256 && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or ':' or '[' or ']')
             ? null
             : $"'{host}' is not a valid registry host: use a form such as ghcr.io or localhost:5000, without a path.";
@@ -41,7 +41,7 @@ internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCiphe
     // Testing the login takes seconds: another change may have been committed meanwhile.
     private static ObjectChangeOutcome<StoredRegistryLogin> Apply(Transaction tx, StoredRegistryLogin registry, RegistryLoginEtagPrecondition condition, Actor actor)
     {
-        if (condition.Refuse(tx.State, registry.Host) is { } stale)
+        if (condition.Check(tx.State, registry.Host) is { } stale)
             return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(stale);
         tx.Put(registry);
         tx.AddEvent(new ClusterEvent(registry.UpdatedAt, EventType.RegistryLogin, $"{actor} logged in to registry {registry.Host} as {registry.Username}.") { Actor = actor.Name, Address = actor.Address });
@@ -51,7 +51,7 @@ internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCiphe
     /// <returns>Why the login does not work; null when it does.</returns>
     private async Task<string?> TryAsync(RegistryLogin login, CancellationToken ct)
     {
-        if (await WorkerStreamOpener.FirstReachableAsync(store, time, ct) is not { } node)
+        if (await WorkerStreamOpener.WaitForReachableNodeAsync(store, time, ct) is not { } node)
             throw new WorkerConnectionException("No node is ready, so the login cannot be checked. Run 'gantry node ls' to see why.");
 
         using var patience = new CancellationTokenSource(Patience, time);

@@ -16,45 +16,45 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
     {
         var drafts = new List<EncryptedSecretValue>();
         foreach (var secret in stack.Secrets.Where(s => s is { External: false, Driver: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)))
-            Add(SecretKind.Secret, secret.Name, ValueOf(secret.File, secret.Environment, content: null), secret.Labels);
+            Add(SecretKind.Secret, secret.Name, ReadValue(secret.File, secret.Environment, content: null), secret.Labels);
         foreach (var config in stack.Configs.Where(c => !c.External && SecretVersionSelector.IsUsed(stack, SecretKind.Config, c.Name)))
-            Add(SecretKind.Config, config.Name, ValueOf(config.File, config.Environment, config.Content), config.Labels);
+            Add(SecretKind.Config, config.Name, ReadValue(config.File, config.Environment, config.Content), config.Labels);
         return drafts;
 
         void Add(SecretKind kind, string name, (byte[]? Value, string Source) found, IReadOnlyDictionary<string, string> labels)
         {
-            var noun = SecretKindNames.Of(kind);
+            var noun = SecretKindNames.Format(kind);
             if (found.Value is null)
                 problems.Add($"The value of {noun} {name} is missing: {found.Source}.");
-            else if (TooLarge(kind, name, found.Value) is { } problem)
+            else if (ValidateSize(kind, name, found.Value) is { } problem)
                 problems.Add(problem);
             else
-                drafts.Add(Draft(kind, name, found.Value) with { Labels = labels });
+                drafts.Add(Encrypt(kind, name, found.Value) with { Labels = labels });
         }
 
-        (byte[]?, string) ValueOf(string? file, string? variable, string? content)
+        (byte[]?, string) ReadValue(string? file, string? variable, string? content)
         {
             if (content is not null)
                 return (System.Text.Encoding.UTF8.GetBytes(content), "");
             if (variable is not null)
                 return (bundle.Variables.TryGetValue(variable, out var value) ? System.Text.Encoding.UTF8.GetBytes(value) : null, $"the environment variable {variable} is not set");
-            return (FileOf(bundle, file)?.Bytes(), $"the file {file} was not uploaded");
+            return (FindFile(bundle, file)?.GetBytes(), $"the file {file} was not uploaded");
         }
     }
 
     /// <returns>User-facing text; null when the value is small enough.</returns>
-    public static string? TooLarge(SecretKind kind, string name, byte[] value) =>
+    public static string? ValidateSize(SecretKind kind, string name, byte[] value) =>
         (kind == SecretKind.Config ? MaxConfigBytes : MaxSecretBytes) is var limit && value.Length > limit
-            ? $"The {SecretKindNames.Of(kind)} {name} has {value.Length} bytes; the limit is {limit}. Put large files into an image or a volume."
+            ? $"The {SecretKindNames.Format(kind)} {name} has {value.Length} bytes; the limit is {limit}. Put large files into an image or a volume."
             : null;
 
-    public EncryptedSecretValue Draft(SecretKind kind, string name, byte[] value) => new(kind, name, box.Seal(value), box.Fingerprint(value));
+    public EncryptedSecretValue Encrypt(SecretKind kind, string name, byte[] value) => new(kind, name, box.Seal(value), box.ComputeFingerprint(value));
 
     // Compose files may write nginx.conf as ./nginx.conf.
-    private static BundleFile? FileOf(Bundle bundle, string? path)
+    private static BundleFile? FindFile(Bundle bundle, string? path)
     {
-        return bundle.Files.FirstOrDefault(f => Plain(f.Path) == Plain(path));
+        return bundle.Files.FirstOrDefault(f => TrimDotPrefix(f.Path) == TrimDotPrefix(path));
 
-        static string? Plain(string? path) => path?.StartsWith("./", StringComparison.Ordinal) is true ? path[2..] : path;
+        static string? TrimDotPrefix(string? path) => path?.StartsWith("./", StringComparison.Ordinal) is true ? path[2..] : path;
     }
 }

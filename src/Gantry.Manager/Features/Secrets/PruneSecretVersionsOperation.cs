@@ -17,18 +17,18 @@ internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvide
     internal static ObjectChangeOutcome<SecretPruneResult> Apply(Transaction tx, SecretKind kind, string name, bool all, SecretEtagPrecondition condition, Actor actor, DateTimeOffset now)
     {
         if (tx.State.FindSecret(kind, name) is not { } current)
-            return new ObjectChangeOutcome<SecretPruneResult>.NotFound(SecretNotFoundMessages.NotFound(kind, name));
-        if (condition.Refuse(kind, name, current) is { } stale)
+            return new ObjectChangeOutcome<SecretPruneResult>.NotFound(SecretNotFoundMessages.Format(kind, name));
+        if (condition.Check(kind, name, current) is { } stale)
             return new ObjectChangeOutcome<SecretPruneResult>.PreconditionFailed(stale);
 
-        var needed = SecretConsumerFinder.NeededVersions(tx.State, kind, name);
+        var needed = SecretConsumerFinder.GetNeededVersions(tx.State, kind, name);
         var isRemoved = all && needed.Count == 0;
-        var old = tx.State.VersionsOf(kind, name).Where(v => isRemoved || (v != current && !needed.Contains(v.Version))).ToList();
+        var old = tx.State.GetSecretVersions(kind, name).Where(v => isRemoved || (v != current && !needed.Contains(v.Version))).ToList();
         foreach (var version in old)
             tx.Remove(version);
         var numbers = string.Join(", ", old.Select(v => v.Version));
         if (old.Count > 0)
-            tx.AddEvent(new ClusterEvent(now, EventType.SecretRemoved, isRemoved ? $"{actor} removed {SecretKindNames.Of(kind)} {name}." : $"{actor} removed old versions of {SecretKindNames.Of(kind)} {name}: {numbers}.") { Actor = actor.Name, Address = actor.Address });
+            tx.AddEvent(new ClusterEvent(now, EventType.SecretRemoved, isRemoved ? $"{actor} removed {SecretKindNames.Format(kind)} {name}." : $"{actor} removed old versions of {SecretKindNames.Format(kind)} {name}: {numbers}.") { Actor = actor.Name, Address = actor.Address });
         return new ObjectChangeOutcome<SecretPruneResult>.Succeeded(new SecretPruneResult(name, [.. old.Select(v => v.Version)], isRemoved));
     }
 }

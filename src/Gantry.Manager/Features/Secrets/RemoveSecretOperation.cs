@@ -14,17 +14,17 @@ internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
 
     internal static ObjectChangeOutcome<StoredSecretVersion> Apply(Transaction tx, SecretKind kind, string name, SecretEtagPrecondition condition, Actor actor, DateTimeOffset now)
     {
-        var word = SecretKindNames.Of(kind);
+        var word = SecretKindNames.Format(kind);
         if (tx.State.FindSecret(kind, name) is not { } newest)
-            return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.NotFound(kind, name));
-        if (condition.Refuse(kind, name, newest) is { } stale)
+            return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.Format(kind, name));
+        if (condition.Check(kind, name, newest) is { } stale)
             return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(stale);
-        var users = tx.State.FindDeclaredServices(service => service.Container.GrantsOf(kind).Any(grant => grant.Source == name)
+        var users = tx.State.FindDeclaredServices(service => service.Container.GetGrants(kind).Any(grant => grant.Source == name)
             || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name)));
         if (users.Count > 0)
             return new ObjectChangeOutcome<StoredSecretVersion>.Rejected($"The {word} {name} is used by {string.Join(", ", users)}. Remove it from the compose files of these services and deploy them first.");
 
-        foreach (var version in tx.State.VersionsOf(kind, name).ToList())
+        foreach (var version in tx.State.GetSecretVersions(kind, name).ToList())
             tx.Remove(version);
         tx.AddEvent(new ClusterEvent(now, EventType.SecretRemoved, $"{actor} removed {word} {name}.") { Actor = actor.Name, Address = actor.Address });
         return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);

@@ -14,18 +14,18 @@ internal sealed class RollBackSecretOperation(StateStore store, DataKeyCipher bo
     /// <param name="dryRun">Only returns the version that would be stored.</param>
     public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(SecretKind kind, string name, int? version, SecretEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct) =>
         store.UpdateAsync(
-            tx => StoreSecretOperation.Forbidden(tx.State, kind, name, caller) ?? Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), box, kind, name, version, condition),
+            tx => StoreSecretOperation.CheckAccess(tx.State, kind, name, caller) ?? Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), box, kind, name, version, condition),
             dryRun,
             ct);
 
     internal static ObjectChangeOutcome<StoredSecretVersion> Apply(ChangeContext context, DataKeyCipher box, SecretKind kind, string name, int? version, SecretEtagPrecondition condition)
     {
-        var word = SecretKindNames.Of(kind);
-        var kept = context.Tx.State.VersionsOf(kind, name).ToList();
+        var word = SecretKindNames.Format(kind);
+        var kept = context.Tx.State.GetSecretVersions(kind, name).ToList();
         if (kept.Count == 0)
-            return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.NotFound(kind, name));
+            return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.Format(kind, name));
         var current = kept[^1];
-        if (condition.Refuse(kind, name, current) is { } stale)
+        if (condition.Check(kind, name, current) is { } stale)
             return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(stale);
 
         var older = version is null ? kept.FindLast(v => v.Fingerprint != current.Fingerprint) : kept.Find(v => v.Version == version);
@@ -44,7 +44,7 @@ internal sealed class RollBackSecretOperation(StateStore store, DataKeyCipher bo
         }
 
         var draft = new EncryptedSecretValue(kind, name, older.Sealed, older.Fingerprint) { RestoredVersion = older.Version };
-        if (SecretTemplateChecks.Problem(context.Tx.State, box, draft) is { } problem)
+        if (SecretTemplateChecks.Validate(context.Tx.State, box, draft) is { } problem)
             return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem);
         var newest = StoreSecretOperation.Store(context, current, draft);
         context.RecordEvent(EventType.SecretSet, $"{context.Actor} rolled {word} {name} back to the value of version {older.Version}. The new version is {newest.Version}.");

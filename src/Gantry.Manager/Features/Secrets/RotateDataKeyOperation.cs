@@ -18,9 +18,9 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher box
     public async ValueTask<ObjectChangeOutcome<ReencryptionResult>> RunAsync(ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
     {
         var state = store.Current;
-        if (condition.Refuse(state) is { } stale)
+        if (condition.Check(state) is { } stale)
             return new ObjectChangeOutcome<ReencryptionResult>.PreconditionFailed(stale);
-        var rotation = new ReencryptionResult(state.EncryptedObjects.Count(o => o is not StackRevision), state.Stacks.Sum(s => state.RevisionsOf(s.Name).Count()));
+        var rotation = new ReencryptionResult(state.EncryptedObjects.Count(o => o is not StackRevision), state.Stacks.Sum(s => state.GetRevisions(s.Name).Count()));
         if (dryRun)
             return new ObjectChangeOutcome<ReencryptionResult>.Succeeded(rotation);
 
@@ -57,7 +57,7 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher box
             if (tx.IsFull)
                 return true;
             var value = box.Open(stored.Ciphertext);
-            tx.Put(stored.WithCiphertext(box.Seal(value), box.Fingerprint(value)));
+            tx.Put(stored.WithCiphertext(box.Seal(value), box.ComputeFingerprint(value)));
         }
 
         return false;

@@ -15,18 +15,18 @@ internal static class SecretTemplateChecks
 
     /// <param name="drafts">Values that are about to be stored; all others are in the state.</param>
     /// <returns>One sentence for each such placeholder.</returns>
-    public static IEnumerable<string> Problems(Snapshot state, DataKeyCipher box, ServiceSpec service, IReadOnlyList<EncryptedSecretValue> drafts)
+    public static IEnumerable<string> ValidateService(Snapshot state, DataKeyCipher box, ServiceSpec service, IReadOnlyList<EncryptedSecretValue> drafts)
     {
         foreach (var kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config])
         {
-            foreach (var grant in service.Container.GrantsOf(kind).Where(g => g.TemplateLabels is not null))
+            foreach (var grant in service.Container.GetGrants(kind).Where(g => g.TemplateLabels is not null))
             {
                 // One that does not exist is reported by SecretVersions.
                 var value = drafts.FirstOrDefault(d => d.Kind == kind && d.Name == grant.Source)?.Sealed ?? state.FindSecret(kind, grant.Source)?.Sealed;
                 foreach (var placeholder in value is null ? [] : SecretOrConfigTemplate.Parse(box.Open(value)).Placeholders)
                 {
-                    if (Problem(placeholder, service, grant) is { } problem)
-                        yield return $"Line {placeholder.Line} of the {SecretKindNames.Of(kind)} {grant.Source} contains {Shown(placeholder.Written)}{problem}";
+                    if (Validate(placeholder, service, grant) is { } problem)
+                        yield return $"Line {placeholder.Line} of the {SecretKindNames.Format(kind)} {grant.Source} contains {Truncate(placeholder.Written)}{problem}";
                 }
             }
         }
@@ -34,23 +34,23 @@ internal static class SecretTemplateChecks
 
     /// <summary>Checks a new value for the services that use it as a template.</summary>
     /// <returns>User-facing text; null when there is nothing wrong.</returns>
-    public static string? Problem(Snapshot state, DataKeyCipher box, EncryptedSecretValue draft)
+    public static string? Validate(Snapshot state, DataKeyCipher box, EncryptedSecretValue draft)
     {
-        var problems = SecretConsumerFinder.Of(state, draft.Kind, draft.Name).SelectMany(s => Problems(state, box, s.Spec, [draft])).Distinct().ToList();
+        var problems = SecretConsumerFinder.FindServices(state, draft.Kind, draft.Name).SelectMany(s => ValidateService(state, box, s.Spec, [draft])).Distinct().ToList();
         return problems.Count > 0 ? string.Join(" ", problems) : null;
     }
 
-    private static string? Problem(TemplatePlaceholder placeholder, ServiceSpec service, SecretOrConfigMount grant) => placeholder switch
+    private static string? Validate(TemplatePlaceholder placeholder, ServiceSpec service, SecretOrConfigMount grant) => placeholder switch
     {
         { Kind: TemplatePlaceholderKind.Unsupported } =>
             ", which Gantry does not support. Templates can only have placeholders, such as {{.Task.Slot}}, {{env \"NAME\"}} or {{secret \"TARGET\"}}, and {{if}} … {{else}} … {{end}} with eq, ne, not, and, or. Write braces as {{\"{{\"}}.",
         { Kind: TemplatePlaceholderKind.Unclosed } => ", which is not closed. Write braces as {{\"{{\"}}.",
         { Kind: TemplatePlaceholderKind.Label } when grant.TemplateLabels?.ContainsKey(placeholder.Name) is not true =>
             $", but service '{service.Name}' has no such label. Add it under 'deploy.labels'.",
-        { Kind: TemplatePlaceholderKind.Secret or TemplatePlaceholderKind.Config } when placeholder.GrantIn(service.Container) is null =>
+        { Kind: TemplatePlaceholderKind.Secret or TemplatePlaceholderKind.Config } when placeholder.FindGrant(service.Container) is null =>
             $", but service '{service.Name}' has no secret or config with this target. Add it to the service.",
         _ => null,
     };
 
-    private static string Shown(string written) => written.Length <= LongestShown ? written : written[..LongestShown] + "…";
+    private static string Truncate(string written) => written.Length <= LongestShown ? written : written[..LongestShown] + "…";
 }

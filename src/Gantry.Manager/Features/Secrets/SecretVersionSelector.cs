@@ -12,20 +12,20 @@ internal static class SecretVersionSelector
     private const int VersionsKept = 10;
 
     /// <returns>Services with the newest versions, including those that this deploy adds.</returns>
-    public static StackSpec Chosen(Snapshot state, StackSpec stack, IReadOnlyList<EncryptedSecretValue> drafts)
+    public static StackSpec SelectVersions(Snapshot state, StackSpec stack, IReadOnlyList<EncryptedSecretValue> drafts)
     {
-        return stack with { Services = [.. stack.Services.Select(Of)] };
+        return stack with { Services = [.. stack.Services.Select(WithVersions)] };
 
-        ServiceSpec Of(ServiceSpec service) => service.Container is { Secrets.Count: 0, Configs.Count: 0 } ? service : service with
+        ServiceSpec WithVersions(ServiceSpec service) => service.Container is { Secrets.Count: 0, Configs.Count: 0 } ? service : service with
         {
             Container = service.Container with
             {
-                Secrets = [.. service.Container.Secrets.Select(g => g.Driver is null ? g with { Version = VersionOf(SecretKind.Secret, g.Source) } : g)],
-                Configs = [.. service.Container.Configs.Select(g => g with { Version = VersionOf(SecretKind.Config, g.Source) })],
+                Secrets = [.. service.Container.Secrets.Select(g => g.Driver is null ? g with { Version = GetVersion(SecretKind.Secret, g.Source) } : g)],
+                Configs = [.. service.Container.Configs.Select(g => g with { Version = GetVersion(SecretKind.Config, g.Source) })],
             },
         };
 
-        int VersionOf(SecretKind kind, string name)
+        int GetVersion(SecretKind kind, string name)
         {
             var newest = state.FindSecret(kind, name);
             var draft = drafts.FirstOrDefault(d => d.Kind == kind && d.Name == name);
@@ -34,22 +34,22 @@ internal static class SecretVersionSelector
     }
 
     /// <returns>One sentence for each secret or config that does not exist or belongs to another stack.</returns>
-    public static IEnumerable<string> Problems(Snapshot state, StackSpec stack, IReadOnlyList<EncryptedSecretValue> drafts)
+    public static IEnumerable<string> Validate(Snapshot state, StackSpec stack, IReadOnlyList<EncryptedSecretValue> drafts)
     {
         var external = stack.Secrets.Where(s => s.External).Select(s => (Kind: SecretKind.Secret, s.Name))
             .Concat(stack.Configs.Where(c => c.External).Select(c => (Kind: SecretKind.Config, c.Name)));
         foreach (var (kind, name) in external.Where(e => IsUsed(stack, e.Kind, e.Name) && state.FindSecret(e.Kind, e.Name) is null))
-            yield return $"External {SecretKindNames.Of(kind)} {name} does not exist. Create it with 'gantry {SecretKindNames.Of(kind)} set {name} FILE'.";
+            yield return $"External {SecretKindNames.Format(kind)} {name} does not exist. Create it with 'gantry {SecretKindNames.Format(kind)} set {name} FILE'.";
         foreach (var draft in drafts)
         {
             if (state.FindSecret(draft.Kind, draft.Name) is { } known && known.Stack != stack.Name)
-                yield return $"The {SecretKindNames.Of(draft.Kind)} {draft.Name} {(known.Stack is { } owner ? $"belongs to stack {owner}" : "was created by hand")}. Use it with 'external: true', or choose another name.";
+                yield return $"The {SecretKindNames.Format(draft.Kind)} {draft.Name} {(known.Stack is { } owner ? $"belongs to stack {owner}" : "was created by hand")}. Use it with 'external: true', or choose another name.";
         }
     }
 
     /// <summary>Whether a service gets it, or its ingress: a build may use secrets that no container needs.</summary>
     public static bool IsUsed(StackSpec stack, SecretKind kind, string name) =>
-        stack.Services.Any(s => s.Container.GrantsOf(kind).Any(g => g.Source == name) || (kind == SecretKind.Secret && s.Ingress.Any(r => r.BasicAuth == name)));
+        stack.Services.Any(s => s.Container.GetGrants(kind).Any(g => g.Source == name) || (kind == SecretKind.Secret && s.Ingress.Any(r => r.BasicAuth == name)));
 
     /// <summary>Stores the values that are new, and removes old versions that no service can return to.</summary>
     /// <returns>Whether any value or label has changed.</returns>
@@ -76,7 +76,7 @@ internal static class SecretVersionSelector
                 RestoredVersion = draft.RestoredVersion,
                 Labels = draft.Labels ?? newest?.Labels ?? new Dictionary<string, string>(),
             });
-            foreach (var old in context.Tx.State.VersionsOf(draft.Kind, draft.Name).SkipLast(VersionsKept).Where(v => !IsUsed(context.Tx.Base, v)).ToList())
+            foreach (var old in context.Tx.State.GetSecretVersions(draft.Kind, draft.Name).SkipLast(VersionsKept).Where(v => !IsUsed(context.Tx.Base, v)).ToList())
                 context.Tx.Remove(old);
         }
 
@@ -84,5 +84,5 @@ internal static class SecretVersionSelector
     }
 
     private static bool IsUsed(Snapshot state, StoredSecretVersion secret) =>
-        state.Services.SelectMany(s => state.RevisionsOf(s.Id)).Any(r => r.Container.GrantsOf(secret.Kind).Any(g => g.Source == secret.Name && g.Version == secret.Version));
+        state.Services.SelectMany(s => state.GetRevisions(s.Id)).Any(r => r.Container.GetGrants(secret.Kind).Any(g => g.Source == secret.Name && g.Version == secret.Version));
 }

@@ -16,32 +16,32 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher box, 
     /// <param name="dryRun">Only returns the version that would be stored.</param>
     public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(SecretKind kind, string name, byte[] value, SecretEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
     {
-        var draft = new ComposeBundleSecretReader(box).Draft(kind, name, value);
-        var problem = ComposeBundleSecretReader.TooLarge(kind, name, value);
+        var draft = new ComposeBundleSecretReader(box).Encrypt(kind, name, value);
+        var problem = ComposeBundleSecretReader.ValidateSize(kind, name, value);
         return store.UpdateAsync(
             tx => problem is not null
                 ? new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem)
-                : Forbidden(tx.State, kind, name, caller) ?? Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), box, draft, condition),
+                : CheckAccess(tx.State, kind, name, caller) ?? Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), box, draft, condition),
             dryRun,
             ct);
     }
 
     /// <summary>A config may be a script, or decide what a program does: like the environment, see <see cref="UpdateServiceOperation"/>.</summary>
-    internal static ObjectChangeOutcome<StoredSecretVersion>? Forbidden(Snapshot state, SecretKind kind, string name, Caller caller) =>
-        caller.RefuseUse(SecretConsumerFinder.Of(state, kind, name).SelectMany(s => StackHostPrivilegeDetector.Of(state, s))) is { } forbidden
+    internal static ObjectChangeOutcome<StoredSecretVersion>? CheckAccess(Snapshot state, SecretKind kind, string name, Caller caller) =>
+        caller.CheckPrivilegedUse(SecretConsumerFinder.FindServices(state, kind, name).SelectMany(s => StackHostPrivilegeDetector.Detect(state, s))) is { } forbidden
             ? new ObjectChangeOutcome<StoredSecretVersion>.Forbidden(forbidden.Reason)
             : null;
 
     internal static ObjectChangeOutcome<StoredSecretVersion> Apply(ChangeContext context, DataKeyCipher box, EncryptedSecretValue draft, SecretEtagPrecondition condition)
     {
         var known = context.Tx.State.FindSecret(draft.Kind, draft.Name);
-        if (condition.Refuse(draft.Kind, draft.Name, known) is { } stale)
+        if (condition.Check(draft.Kind, draft.Name, known) is { } stale)
             return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(stale);
-        if (SecretTemplateChecks.Problem(context.Tx.State, box, draft) is { } problem)
+        if (SecretTemplateChecks.Validate(context.Tx.State, box, draft) is { } problem)
             return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem);
         var newest = Store(context, known, draft);
         if (newest.Version != known?.Version)
-            context.RecordEvent(EventType.SecretSet, $"{context.Actor} set {SecretKindNames.Of(draft.Kind)} {draft.Name} to version {newest.Version}.");
+            context.RecordEvent(EventType.SecretSet, $"{context.Actor} set {SecretKindNames.Format(draft.Kind)} {draft.Name} to version {newest.Version}.");
         return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
     }
 
@@ -54,7 +54,7 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher box, 
         var newest = context.Tx.State.FindSecret(draft.Kind, draft.Name)!;
         if (newest.Version == known?.Version)
             return newest;
-        foreach (var service in SecretConsumerFinder.Of(context.Tx.State, draft.Kind, draft.Name).ToList())
+        foreach (var service in SecretConsumerFinder.FindServices(context.Tx.State, draft.Kind, draft.Name).ToList())
         {
             var next = service with { FileSpec = service.FileSpec with { Container = With(service.FileSpec.Container, newest) }, UpdatedAt = context.Now };
             context.Tx.PutRevised(next, context.Now);
@@ -67,9 +67,9 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher box, 
     private static ContainerSpec With(ContainerSpec container, StoredSecretVersion newest)
     {
         return newest.Kind == SecretKind.Config
-            ? container with { Configs = Updated(container.Configs) }
-            : container with { Secrets = Updated(container.Secrets) };
+            ? container with { Configs = UpdateMounts(container.Configs) }
+            : container with { Secrets = UpdateMounts(container.Secrets) };
 
-        IReadOnlyList<SecretOrConfigMount> Updated(IReadOnlyList<SecretOrConfigMount> grants) => [.. grants.Select(g => g.Source == newest.Name ? g with { Version = newest.Version } : g)];
+        IReadOnlyList<SecretOrConfigMount> UpdateMounts(IReadOnlyList<SecretOrConfigMount> grants) => [.. grants.Select(g => g.Source == newest.Name ? g with { Version = newest.Version } : g)];
     }
 }

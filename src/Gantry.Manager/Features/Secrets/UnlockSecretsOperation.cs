@@ -14,11 +14,11 @@ internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher box
     /// <param name="dryRun">Only checks the passphrase.</param>
     public async ValueTask<ObjectChangeOutcome<SecretsLockStatus>> RunAsync(UnlockSecretsRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun)
     {
-        if (condition.Refuse(store.Current) is { } stale)
+        if (condition.Check(store.Current) is { } stale)
             return new ObjectChangeOutcome<SecretsLockStatus>.PreconditionFailed(stale);
         if (!keys.HasPassphrase)
-            return Done();
-        if (keys.FindBox(request.Passphrase) is not { } opened)
+            return CreateOutcome();
+        if (keys.FindCipher(request.Passphrase) is not { } opened)
             return new ObjectChangeOutcome<SecretsLockStatus>.Rejected("Wrong passphrase. Nothing was changed.");
         try
         {
@@ -31,7 +31,7 @@ internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher box
 
         var changes = box.IsLocked || request.Remove;
         if (dryRun || !changes)
-            return Done();
+            return CreateOutcome();
 
         if (box.IsLocked)
             box.Unlock(opened);
@@ -40,8 +40,8 @@ internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher box
             keys.RemovePassphrase(box);
         var what = request.Remove ? "removed the passphrase of the secrets" : "unlocked the secrets";
         await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {what}.") { Actor = actor.Name, Address = actor.Address }), CancellationToken.None);
-        return Done();
+        return CreateOutcome();
     }
 
-    private ObjectChangeOutcome<SecretsLockStatus>.Succeeded Done() => new(new SecretsLockStatus(box.IsLocked, keys.HasPassphrase));
+    private ObjectChangeOutcome<SecretsLockStatus>.Succeeded CreateOutcome() => new(new SecretsLockStatus(box.IsLocked, keys.HasPassphrase));
 }

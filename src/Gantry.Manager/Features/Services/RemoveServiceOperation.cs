@@ -12,9 +12,9 @@ internal sealed class RemoveServiceOperation(ControlOperationExecutor run)
         run.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition) =>
-        context.OnService(id, condition, service =>
+        context.ChangeService(id, condition, service =>
         {
             context.Tx.Put(service with { IsRemoved = true, UpdatedAt = context.Now });
-            return context.MadeOf(service, DeploymentTrigger.Remove, EventType.ServiceRemoving, $"removed {service.FullName}");
+            return context.RecordChange(service, DeploymentTrigger.Remove, EventType.ServiceRemoving, $"removed {service.FullName}");
         });
 }

@@ -12,7 +12,7 @@ namespace Gantry.Manager.Features.Services;
 /// <param name="CrashLooping">Tasks that restart again and again.</param>
 internal readonly record struct ReplicaCounts(int Wanted, int Running, int InService, int Completed, int CrashLooping)
 {
-    public static ReplicaCounts Of(Snapshot state, Service service)
+    public static ReplicaCounts FromService(Snapshot state, Service service)
     {
         var crashLooping = 0;
         var isJob = service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
@@ -20,7 +20,7 @@ internal readonly record struct ReplicaCounts(int Wanted, int Running, int InSer
         var inService = new HashSet<(int, NodeId?)>();
         var live = new HashSet<(int, NodeId?)>();
         var complete = new HashSet<(int, NodeId?)>();
-        foreach (var task in state.TasksOf(service.Id))
+        foreach (var task in state.GetTasks(service.Id))
         {
             var slot = (task.Slot, task.Slot > 0 ? null : task.NodeId);
             if (task is { State: TaskState.Running, IsLost: false })
@@ -39,10 +39,10 @@ internal readonly record struct ReplicaCounts(int Wanted, int Running, int InSer
         }
 
         complete.ExceptWith(live);
-        return new ReplicaCounts(WantedOf(service, live.Count, complete.Count), running.Count, inService.Count, complete.Count, crashLooping);
+        return new ReplicaCounts(GetDesiredCount(service, live.Count, complete.Count), running.Count, inService.Count, complete.Count, crashLooping);
     }
 
-    private static int WantedOf(Service service, int live, int complete)
+    private static int GetDesiredCount(Service service, int live, int complete)
     {
         if (service.IsStopped || service.IsRemoved)
             return 0;

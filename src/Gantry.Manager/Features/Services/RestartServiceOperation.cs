@@ -13,13 +13,13 @@ internal sealed class RestartServiceOperation(ControlOperationExecutor run)
         run.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition) =>
-        context.OnService(id, condition, service =>
+        context.ChangeService(id, condition, service =>
         {
             if (service.IsStopped)
                 return new StackChangeOutcome.Rejected($"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.");
 
             var next = service with { Generation = service.Generation + 1, HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now };
             context.Tx.PutRevised(next, context.Now);
-            return context.MadeOf(service, DeploymentTrigger.Restart, EventType.ServiceRestarted, $"restarted {service.FullName}");
+            return context.RecordChange(service, DeploymentTrigger.Restart, EventType.ServiceRestarted, $"restarted {service.FullName}");
         });
 }

@@ -13,15 +13,15 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor run)
         run.RunAsync(context => Apply(context, id, condition, caller), caller.Actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition, Caller caller) =>
-        context.OnService(id, condition, service =>
+        context.ChangeService(id, condition, service =>
         {
-            if (context.Tx.LastWorking(service) is not { } earlier)
+            if (context.Tx.FindLastWorkingRevision(service) is not { } earlier)
                 return new StackChangeOutcome.Rejected($"Service '{service.FullName}' has no earlier working version to roll back to. To roll back the whole stack: gantry stack rollback {service.Stack} REVISION");
-            var privileges = StackHostPrivilegeDetector.Of(context.Tx.State, service.Stack, service.Name, earlier.Container)
-                .Concat(StackHostPrivilegeDetector.OfCreation(context.Tx.State, service.Name, earlier.Container));
-            if (caller.RefuseReach(privileges) is { } forbidden)
+            var privileges = StackHostPrivilegeDetector.Detect(context.Tx.State, service.Stack, service.Name, earlier.Container)
+                .Concat(StackHostPrivilegeDetector.InspectCreation(context.Tx.State, service.Name, earlier.Container));
+            if (caller.CheckHostAccess(privileges) is { } forbidden)
                 return forbidden;
             context.Tx.RollBack(service, earlier, $"{context.Actor} requested the rollback.", context.Now, isRequested: true);
-            return context.MadeOf(service, DeploymentTrigger.Rollback, EventType.ServiceRolledBack, $"rolled {service.FullName} back to its version {earlier.Number}");
+            return context.RecordChange(service, DeploymentTrigger.Rollback, EventType.ServiceRolledBack, $"rolled {service.FullName} back to its version {earlier.Number}");
         });
 }

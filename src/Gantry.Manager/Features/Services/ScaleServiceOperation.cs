@@ -15,24 +15,24 @@ internal sealed class ScaleServiceOperation(ControlOperationExecutor run)
         run.RunAsync(context => Apply(context, id, replicas, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, int replicas, ServiceEtagPrecondition condition) =>
-        context.OnService(id, condition, service =>
+        context.ChangeService(id, condition, service =>
         {
-            if (Refuse(service, replicas) is { } reason)
+            if (Validate(service, replicas) is { } reason)
                 return new StackChangeOutcome.Rejected(reason);
             if (service.Spec.Replicas == replicas)
-                return context.Unchanged(service.Stack, service.Name, $"Service '{service.FullName}' already has {replicas} replicas.");
+                return context.ReportUnchanged(service.Stack, service.Name, $"Service '{service.FullName}' already has {replicas} replicas.");
 
             // The number in the file is not an override.
             int? over = replicas == service.FileSpec.Replicas ? null : replicas;
             var scaled = context.Tx.PutRevised(service with { Overrides = service.Overrides with { Replicas = over }, UpdatedAt = context.Now }, context.Now);
             context.ScaleSidecars(scaled);
-            return context.MadeOf(service, DeploymentTrigger.Scale, EventType.ServiceScaled, $"scaled {service.FullName} from {service.Spec.Replicas} to {replicas}", replicas) with
+            return context.RecordChange(service, DeploymentTrigger.Scale, EventType.ServiceScaled, $"scaled {service.FullName} from {service.Spec.Replicas} to {replicas}", replicas) with
             {
                 Warnings = [.. StorageSharing.FindWriterWarnings(scaled, name => context.Tx.State.FindVolume(name)?.Spec)],
             };
         });
 
-    internal static string? Refuse(Service service, int replicas)
+    internal static string? Validate(Service service, int replicas)
     {
         if (service.Spec.Container.SidecarOf is { } host)
             return $"Service '{service.FullName}' shares namespaces or volumes with '{host}', so both always have the same number of replicas. Scale the other service instead: gantry service scale {service.Stack}_{host}={replicas}";

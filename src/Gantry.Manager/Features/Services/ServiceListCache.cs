@@ -16,7 +16,7 @@ internal sealed class ServiceListCache
 {
     private readonly ConditionalWeakTable<Snapshot, ConcurrentDictionary<ServiceId, byte[]>> _pages = [];
 
-    public byte[] Of(Snapshot state, Service service) =>
+    public byte[] GetOrSerialize(Snapshot state, Service service) =>
         _pages.GetValue(state, static _ => new ConcurrentDictionary<ServiceId, byte[]>())
-            .GetOrAdd(service.Id, static (_, of) => JsonSerializer.SerializeToUtf8Bytes(ServiceItemMapper.Of(of.state, of.service), ApiJsonContext.Default.ServiceItem), (state, service));
+            .GetOrAdd(service.Id, static (_, of) => JsonSerializer.SerializeToUtf8Bytes(ServiceItemMapper.ToItem(of.state, of.service), ApiJsonContext.Default.ServiceItem), (state, service));
 }

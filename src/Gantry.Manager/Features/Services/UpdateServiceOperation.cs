@@ -20,13 +20,13 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor run, Encry
     public ValueTask<StackChangeReport> RunAsync(
         ServiceId id, ServiceUpdateRequest request, ServiceEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
     {
-        var given = logins.Sealed(run.State, request.RegistryLogins ?? [], caller);
+        var given = logins.Encrypt(run.State, request.RegistryLogins ?? [], caller);
         return run.RunAsync(
             context =>
             {
-                var outcome = Forbidden(context.Tx.State, id, request, caller) ?? Apply(context, id, request, condition);
+                var outcome = CheckAccess(context.Tx.State, id, request, caller) ?? Apply(context, id, request, condition);
                 if (outcome is StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged)
-                    logins.Keep(context, given);
+                    logins.Store(context, given);
                 return outcome;
             },
             caller.Actor,
@@ -35,45 +35,45 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor run, Encry
     }
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceUpdateRequest request, ServiceEtagPrecondition condition) =>
-        context.OnService(id, condition, service =>
+        context.ChangeService(id, condition, service =>
         {
-            if (Refuse(service, request) is { } reason)
+            if (Validate(service, request) is { } reason)
                 return new StackChangeOutcome.Rejected(reason);
 
             var next = service with
             {
-                Overrides = Merged(service, request),
+                Overrides = MergeOverrides(service, request),
                 Generation = service.Generation + (request.Force ? 1 : 0),
                 UpdatedAt = context.Now,
             };
             if (!request.Force && !service.IsHalted && IsSame(service, next))
-                return context.Unchanged(service.Stack, service.Name, $"Service '{service.FullName}' is already up to date. Use --force to replace its containers anyway.");
+                return context.ReportUnchanged(service.Stack, service.Name, $"Service '{service.FullName}' is already up to date. Use --force to replace its containers anyway.");
 
             context.ScaleSidecars(context.Tx.PutRevised(next with { HaltedRevision = null, HaltReason = null }, context.Now));
-            return context.MadeOf(service, DeploymentTrigger.Update, EventType.ServiceUpdated, $"updated {service.FullName}: {Words(service, next)}") with
+            return context.RecordChange(service, DeploymentTrigger.Update, EventType.ServiceUpdated, $"updated {service.FullName}: {DescribeChanges(service, next)}") with
             {
                 Warnings = [.. StorageSharing.FindWriterWarnings(next, name => context.Tx.State.FindVolume(name)?.Spec)],
             };
         });
 
     // The image and the environment control what a container does with its access to the node.
-    private static StackChangeOutcome.Forbidden? Forbidden(Snapshot state, ServiceId id, ServiceUpdateRequest request, Caller caller) =>
+    private static StackChangeOutcome.Forbidden? CheckAccess(Snapshot state, ServiceId id, ServiceUpdateRequest request, Caller caller) =>
         request is { Image: null, EnvAdd: null, EnvRemove: null }
         || state.Find(id) is not { IsRemoved: false } service
             ? null
-            : caller.RefuseUse(StackHostPrivilegeDetector.Of(state, service)) ?? caller.RefuseReach(StackHostPrivilegeDetector.OfImage(state, $"services.{service.Name}.image", request.Image ?? ""));
+            : caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(state, service)) ?? caller.CheckHostAccess(StackHostPrivilegeDetector.InspectImage(state, $"services.{service.Name}.image", request.Image ?? ""));
 
-    private static string Words(Service service, Service next)
+    private static string DescribeChanges(Service service, Service next)
     {
-        var changes = SpecDiffBuilder.Between(service.Spec, next.Spec).ToList();
+        var changes = SpecDiffBuilder.Diff(service.Spec, next.Spec).ToList();
         return changes.Count > 0 ? string.Join("; ", changes) : "containers replaced";
     }
 
-    private static string? Refuse(Service service, ServiceUpdateRequest request)
+    private static string? Validate(Service service, ServiceUpdateRequest request)
     {
         if (request.Image is { } image && !IsImage(image))
             return $"'{image}' is not a valid image: use a form such as name:tag.";
-        if (request.Replicas is { } replicas && ScaleServiceOperation.Refuse(service, replicas) is { } reason)
+        if (request.Replicas is { } replicas && ScaleServiceOperation.Validate(service, replicas) is { } reason)
             return reason;
         var unusable = (request.EnvAdd?.Keys ?? []).Concat(request.EnvRemove ?? []).FirstOrDefault(n => !IsVariableName(n));
         return unusable is null ? null : $"'{unusable}' is not a valid name for an environment variable: it must not be empty or contain '='.";
@@ -83,12 +83,12 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor run, Encry
 
     private static bool IsVariableName(string text) => text.Length > 0 && !text.Contains('=') && !text.Contains('\0');
 
-    private static ServiceOverrides Merged(Service service, ServiceUpdateRequest request)
+    private static ServiceOverrides MergeOverrides(Service service, ServiceUpdateRequest request)
     {
         var (file, overrides) = (service.FileSpec, service.Overrides);
         var image = request.Image ?? overrides.Image;
         var replicas = request.Replicas ?? overrides.Replicas;
-        var (added, removed) = Environment(overrides, request);
+        var (added, removed) = MergeEnvironment(overrides, request);
 
         // Values that match the file are not overrides.
         removed.RemoveWhere(name => !file.Container.Environment.ContainsKey(name));
@@ -107,7 +107,7 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor run, Encry
         };
     }
 
-    private static (SortedDictionary<string, string> Added, SortedSet<string> Removed) Environment(ServiceOverrides before, ServiceUpdateRequest request)
+    private static (SortedDictionary<string, string> Added, SortedSet<string> Removed) MergeEnvironment(ServiceOverrides before, ServiceUpdateRequest request)
     {
         var added = new SortedDictionary<string, string>(before.EnvAdd.ToDictionary(), StringComparer.Ordinal);
         var removed = new SortedSet<string>(before.EnvRemove, StringComparer.Ordinal);
@@ -127,5 +127,5 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor run, Encry
     }
 
     private static bool IsSame(Service service, Service next) =>
-        Model.Wire.CanonicalJson.HashOf(service.Spec) == Model.Wire.CanonicalJson.HashOf(next.Spec);
+        Model.Wire.CanonicalJson.ComputeHash(service.Spec) == Model.Wire.CanonicalJson.ComputeHash(next.Spec);
 }

@@ -32,30 +32,30 @@ internal sealed class DeployStackOperation(
     public async ValueTask<StackChangeReport> RunAsync(
         string name, DeployRequest request, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
     {
-        if ((StackAdmissionChecks.NameProblem(name) ?? ProblemOf(request)) is { } unusable)
-            return Refusal(new StackChangeOutcome.Rejected(unusable), dryRun);
-        var kept = KeptBy(name, request);
+        if ((StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request)) is { } unusable)
+            return CreateRejectionReport(new StackChangeOutcome.Rejected(unusable), dryRun);
+        var kept = FindBaseRevision(name, request);
         if (kept is not null)
-            request = request with { Bundle = Completed(request.Bundle, Opened(kept)) };
+            request = request with { Bundle = MergeBundles(request.Bundle, DecryptBundle(kept)) };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
-            return Refusal(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
+            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
         if (outcome is not ComposeReadOutcome.ParsedCompose read)
             throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
         await volumes.RefreshHomelessAsync(read.Stack, ct);
-        if ((caller.RefuseReach(StackHostPrivilegeDetector.Of(run.State, read.Stack with { Name = name })) ?? caller.RefuseForeign(CrossStackReferenceFinder.Of(run.State, read.Stack with { Name = name }))) is { } forbidden)
-            return Refusal(forbidden, dryRun);
+        if ((caller.CheckHostAccess(StackHostPrivilegeDetector.Detect(run.State, read.Stack with { Name = name })) ?? caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(run.State, read.Stack with { Name = name }))) is { } forbidden)
+            return CreateRejectionReport(forbidden, dryRun);
         request = WithoutRenamedImages(kept, read.Stack, request);
         var problems = new List<string>();
         var values = new ComposeBundleSecretReader(secrets).Read(read.Stack, request.Bundle with { Variables = read.Variables }, problems);
         if (problems.Count > 0)
-            return Refusal(new StackChangeOutcome.InvalidCompose(problems), dryRun);
-        var found = await FoundAsync(read.Stack, request, ct);
+            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(problems), dryRun);
+        var found = await ResolveImagesAsync(read.Stack, request, ct);
         IReadOnlyList<string> warnings = [.. read.Warnings, .. found.Warnings];
         if (request.Strict && warnings.Count > 0)
-            return Refusal(new StackChangeOutcome.InvalidCompose(warnings), dryRun);
+            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(warnings), dryRun);
 
-        var prepared = Prepared(read.Stack with { Name = name }, request, condition, caller) with { Images = found, Secrets = WithoutReplaced(kept, values) };
+        var prepared = Prepare(read.Stack with { Name = name }, request, condition, caller) with { Images = found, Secrets = WithoutReplaced(kept, values) };
         return await CommitAsync(prepared, [.. warnings, .. read.Notices], caller.Actor, dryRun, ct);
     }
 
@@ -66,17 +66,17 @@ internal sealed class DeployStackOperation(
         if (!prepared.AllowsEmptyVolumes)
             choices.AddRange(await volumes.FindAbandonedDataAsync(prepared.Stack, prepared.Prune, ct));
         if (choices.Count > 0 && !dryRun)
-            return Refusal(StackChangeOutcome.Rejected.Because(choices), dryRun);
+            return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems(choices), dryRun);
         var report = await run.RunAsync(context => Apply(context, prepared), actor, dryRun, ct);
         return report with { Warnings = [.. warnings, .. choices, .. report.Outcome.Warnings] };
     }
 
     /// <summary>Deploys the files of a stack again, with the images that their tags stand for now.</summary>
-    public async ValueTask<StackChangeReport> RunAgainAsync(string name, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+    public async ValueTask<StackChangeReport> RedeployAsync(string name, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
     {
         if (run.State.FindStack(name) is not { IsRemoved: false } stack || run.State.FindStackRevision(name, stack.Revision) is not { } revision)
-            return Refusal(new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'."), dryRun);
-        var report = await RunAsync(name, new DeployRequest(Opened(revision), ResolveImage: ImageTagResolutionMode.Always) { KeepsFiles = true }, condition, caller, dryRun, ct);
+            return CreateRejectionReport(new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'."), dryRun);
+        var report = await RunAsync(name, new DeployRequest(DecryptBundle(revision), ResolveImage: ImageTagResolutionMode.Always) { KeepsFiles = true }, condition, caller, dryRun, ct);
         return report is { Outcome: StackChangeOutcome.Unchanged { Reason: null } same, Warnings.Count: 0 }
             ? report with { Outcome = same with { Reason = $"{name} already runs the newest images." } }
             : report;
@@ -86,10 +86,10 @@ internal sealed class DeployStackOperation(
     internal StackChangeOutcome Apply(ChangeContext context, PreparedStackDeployment request)
     {
         var tx = context.Tx;
-        var spec = SecretVersionSelector.Chosen(tx.State, ImageDigestPinner.Of(tx.State, request), request.Secrets);
+        var spec = SecretVersionSelector.SelectVersions(tx.State, ImageDigestPinner.Pin(tx.State, request), request.Secrets);
         var stack = tx.State.FindStack(spec.Name);
-        var leftOut = StackEngineCompatibilityCheck.LeftOut(tx.State, spec).ToList();
-        if (Refused(tx.State, spec, request, leftOut) is { } refused)
+        var leftOut = StackEngineCompatibilityCheck.FindIgnoredKeys(tx.State, spec).ToList();
+        if (CheckAdmission(tx.State, spec, request, leftOut) is { } refused)
             return refused;
 
         // Also for an unchanged deploy: existing objects keep differing from the file until a user removes them. Never
@@ -97,24 +97,24 @@ internal sealed class DeployStackOperation(
         IReadOnlyList<string> warnings =
         [
             .. leftOut,
-            .. NetworkAndVolumeDriftDetector.Warnings(tx.State, spec),
+            .. NetworkAndVolumeDriftDetector.GetWarnings(tx.State, spec),
             .. StorageSharing.FindWarnings(spec),
             .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
         ];
-        logins.Keep(context, request.Logins);
+        logins.Store(context, request.Logins);
         var next = StackHostPrivilegeDetector.WithPlain(tx.State, stack ?? new Stack(spec.Name, 0, 0, context.Now, context.Now, context.Actor.Name), spec, request.Access);
 
         // Labels, and secrets that only the ingress reads, are no part of a service.
         if (!SecretVersionSelector.Put(context, spec.Name, request.Secrets) && stack is not null && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec }))
         {
             AllowMore(tx, stack, next);
-            var again = Again(context, stack);
+            var again = HandleUnchangedStack(context, stack);
             return again with { Warnings = [.. again.Warnings, .. warnings] };
         }
 
         var from = stack?.Revision ?? 0;
         var to = from + 1;
-        var (claims, granted) = (StackResourceClaimCollector.Of(spec), StackHostPrivilegeDetector.Granted(tx.State, spec));
+        var (claims, granted) = (StackResourceClaimCollector.Collect(spec), StackHostPrivilegeDetector.GetGrantedPrivileges(tx.State, spec));
         tx.Put(new StackRevision(
             spec.Name, to, request.Bundle, spec.Services, spec.Networks, spec.Volumes, context.Now, context.Actor.Name, request.Prune));
         tx.Put(next with
@@ -130,7 +130,7 @@ internal sealed class DeployStackOperation(
         });
         var deployment = context.Begin(DeploymentTrigger.Deploy, spec.Name, null, from, to);
         var replaced = spec.Services.SelectMany(next => tx.State.FindService(spec.Name, next.Name) is { IsRemoved: false } service
-            ? ServiceOverrideFormatter.Replaced(service, next)
+            ? ServiceOverrideFormatter.DescribeDiscarded(service, next)
             : []).ToList();
         if (replaced.Count > 0 || request.Message is not null)
             tx.Put(deployment with { ReplacedOverrides = replaced, Message = request.Message });
@@ -139,7 +139,7 @@ internal sealed class DeployStackOperation(
         return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id) { Warnings = [.. replaced, .. warnings] };
     }
 
-    private static string? ProblemOf(DeployRequest request)
+    private static string? ValidateRequest(DeployRequest request)
     {
         if (request.ResolveImage is ImageTagResolutionMode.Unrecognized)
             return "resolveImage must be 'changed', 'always' or 'never'.";
@@ -151,14 +151,14 @@ internal sealed class DeployStackOperation(
             .Select(i => $"The image of service '{i.Key}' in builtImages or localImages must be an image ID (sha256:…).").FirstOrDefault();
     }
 
-    private StackChangeOutcome? Refused(Snapshot state, StackSpec spec, PreparedStackDeployment request, List<string> leftOut)
+    private StackChangeOutcome? CheckAdmission(Snapshot state, StackSpec spec, PreparedStackDeployment request, List<string> leftOut)
     {
-        if (request.Condition.Refuse(spec.Name, state.FindStack(spec.Name)) is { } stale)
+        if (request.Condition.Check(spec.Name, state.FindStack(spec.Name)) is { } stale)
             return new StackChangeOutcome.PreconditionFailed(stale);
-        var found = checks.Problems(state, spec).Concat(SecretVersionSelector.Problems(state, spec, request.Secrets))
-            .Concat(spec.Services.SelectMany(s => SecretTemplateChecks.Problems(state, secrets, s, request.Secrets)).Distinct());
+        var found = checks.Validate(state, spec).Concat(SecretVersionSelector.Validate(state, spec, request.Secrets))
+            .Concat(spec.Services.SelectMany(s => SecretTemplateChecks.ValidateService(state, secrets, s, request.Secrets)).Distinct());
         if (found.ToList() is { Count: > 0 } problems)
-            return StackChangeOutcome.Rejected.Because(problems);
+            return StackChangeOutcome.Rejected.FromProblems(problems);
         return request.IsStrict && leftOut.Count > 0 ? new StackChangeOutcome.InvalidCompose(leftOut) : null;
     }
 
@@ -170,16 +170,16 @@ internal sealed class DeployStackOperation(
     }
 
     // A user who deploys wants to know whether the stack runs: report the last failure, and wait for a deployment in progress.
-    private static StackChangeOutcome Again(ChangeContext context, Stack stack)
+    private static StackChangeOutcome HandleUnchangedStack(ChangeContext context, Stack stack)
     {
-        var newest = context.Newest(stack.Name, service: null);
+        var newest = context.FindLatestDeployment(stack.Name, service: null);
         if (newest is { State: DeploymentState.Running })
-            return context.Unchanged(stack.Name, service: null, $"{stack.Name} is already up to date; its last deployment is still in progress.");
+            return context.ReportUnchanged(stack.Name, service: null, $"{stack.Name} is already up to date; its last deployment is still in progress.");
         if (newest is not { State: DeploymentState.Failed, Reason: var failure })
             return new StackChangeOutcome.Unchanged(stack.Name);
 
         // Retry services that were given up: the cause may have been outside the file.
-        foreach (var service in context.Tx.State.ServicesOf(stack.Name).ToList())
+        foreach (var service in context.Tx.State.GetServices(stack.Name).ToList())
             context.Tx.Put(service with { HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now });
 
         var deployment = context.Begin(DeploymentTrigger.Deploy, stack.Name, null, stack.Revision, stack.Revision);
@@ -191,18 +191,18 @@ internal sealed class DeployStackOperation(
     }
 
     // The store was not read: there is no plan.
-    private StackChangeReport Refusal(StackChangeOutcome outcome, bool dryRun) => new(outcome, dryRun, run.Revision);
+    private StackChangeReport CreateRejectionReport(StackChangeOutcome outcome, bool dryRun) => new(outcome, dryRun, run.Revision);
 
     // Dry runs ask the registries too, to show what a deploy would really do.
-    private async Task<ResolvedImages> FoundAsync(StackSpec stack, DeployRequest request, CancellationToken ct) =>
+    private async Task<ResolvedImages> ResolveImagesAsync(StackSpec stack, DeployRequest request, CancellationToken ct) =>
         stack.Services.Where(s => ImageDigestPinner.NeedsLookup(s, request.ResolveImage, request.Bundle.BuiltImages)).Select(s => s.Container.Image).ToList() is { Count: > 0 } asked
             ? await images.FindAsync(asked, request.Bundle.RegistryLogins, ct)
             : ResolvedImages.None;
 
-    private PreparedStackDeployment Prepared(StackSpec stack, DeployRequest request, StackEtagPrecondition condition, Caller caller)
+    private PreparedStackDeployment Prepare(StackSpec stack, DeployRequest request, StackEtagPrecondition condition, Caller caller)
     {
         var message = string.IsNullOrWhiteSpace(request.Message) ? null : request.Message.Trim();
-        return new PreparedStackDeployment(stack, SealedBundle(request.Bundle), logins.Sealed(run.State, request.Bundle.RegistryLogins, caller), request.Prune, condition, message)
+        return new PreparedStackDeployment(stack, EncryptBundle(request.Bundle), logins.Encrypt(run.State, request.Bundle.RegistryLogins, caller), request.Prune, condition, message)
         {
             ResolveImage = request.ResolveImage,
             IsStrict = request.Strict,
@@ -218,7 +218,7 @@ internal sealed class DeployStackOperation(
     {
         if (deployed is null)
             return values;
-        var bundle = Opened(deployed);
+        var bundle = DecryptBundle(deployed);
         var kept = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
             ? new ComposeBundleSecretReader(secrets).Read(read.Stack, bundle with { Variables = read.Variables }, []) : [];
         return [.. values.Where(v => run.State.FindSecret(v.Kind, v.Name) is not { } newest || newest.CreatedAt <= deployed.CreatedAt
@@ -226,7 +226,7 @@ internal sealed class DeployStackOperation(
     }
 
     /// <returns>The revision whose files complete those of the request; null if it keeps none.</returns>
-    private StackRevision? KeptBy(string name, DeployRequest request) =>
+    private StackRevision? FindBaseRevision(string name, DeployRequest request) =>
         request.KeepsFiles && run.State.FindStack(name) is { } stack ? run.State.FindStackRevision(name, stack.Revision) : null;
 
     // The images that a client sent stood for the names in the files of that time, and only until a registry had the name.
@@ -235,12 +235,12 @@ internal sealed class DeployStackOperation(
         if (deployed is null)
             return request;
         var same = stack.Services.Where(s => deployed.Services.Any(d => d.Name == s.Name && d.Container.Image == s.Container.Image && d.Container.ImageDigest is null)).Select(s => s.Name).ToHashSet();
-        return request with { Bundle = request.Bundle with { BuiltImages = OfSame(request.Bundle.BuiltImages), LocalImages = OfSame(request.Bundle.LocalImages) } };
+        return request with { Bundle = request.Bundle with { BuiltImages = FilterUnchanged(request.Bundle.BuiltImages), LocalImages = FilterUnchanged(request.Bundle.LocalImages) } };
 
-        Dictionary<string, string> OfSame(IReadOnlyDictionary<string, string> images) => images.Where(i => same.Contains(i.Key)).ToDictionary();
+        Dictionary<string, string> FilterUnchanged(IReadOnlyDictionary<string, string> images) => images.Where(i => same.Contains(i.Key)).ToDictionary();
     }
 
-    private static Bundle Completed(Bundle given, Bundle deployed) => deployed with
+    private static Bundle MergeBundles(Bundle given, Bundle deployed) => deployed with
     {
         ComposeFiles = given.ComposeFiles,
         Files = [.. given.Files, .. deployed.Files.ExceptBy(given.Files.Select(f => f.Path), f => f.Path)],
@@ -249,14 +249,14 @@ internal sealed class DeployStackOperation(
     };
 
     /// <summary>The files of a stack as they were deployed, for people to change them.</summary>
-    public StackFiles FilesOf(StackRevision revision)
+    public StackFiles GetFiles(StackRevision revision)
     {
-        var bundle = Opened(revision);
+        var bundle = DecryptBundle(revision);
         var named = UploadedComposeReader.Read(revision.Stack, bundle) is ComposeReadOutcome.ParsedCompose read ? read.NamedFiles : [];
         return new StackFiles(revision.Number, bundle.ComposeFiles, [.. bundle.Files.Where(f => !f.IsBase64 && named.Contains(f.Path))]);
     }
 
-    private Bundle Opened(StackRevision revision)
+    private Bundle DecryptBundle(StackRevision revision)
     {
         using var zip = new BrotliStream(new MemoryStream(secrets.Open(revision.Bundle)), CompressionMode.Decompress);
         using var plain = new MemoryStream();
@@ -264,7 +264,7 @@ internal sealed class DeployStackOperation(
         return JsonWithoutDefaults.Read<Bundle>(plain.ToArray());
     }
 
-    private byte[] SealedBundle(Bundle bundle)
+    private byte[] EncryptBundle(Bundle bundle)
     {
         using var compressed = new MemoryStream();
         using (var zip = new BrotliStream(compressed, CompressionLevel.Fastest, leaveOpen: true))

@@ -13,11 +13,11 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor run)
     internal static StackChangeOutcome Apply(ChangeContext context, string name, bool volumes, StackEtagPrecondition condition)
     {
         if (context.Tx.State.FindStack(name) is not { } stack)
-            return NotFoundErrors.OfStack(name);
-        if (condition.Refuse(name, stack) is { } stale)
+            return NotFoundErrors.CreateForStack(name);
+        if (condition.Check(name, stack) is { } stale)
             return new StackChangeOutcome.PreconditionFailed(stale);
         if (stack.IsRemoved && (!volumes || stack.RemovesVolumes))
-            return context.Unchanged(name, service: null, $"Stack '{name}' is already being removed.");
+            return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already being removed.");
 
         context.Tx.Put(stack with { IsRemoved = true, RemovesVolumes = volumes, UpdatedAt = context.Now, UpdatedBy = context.Actor.Name });
         var deployment = context.Begin(DeploymentTrigger.Remove, name, null, stack.Revision, stack.Revision);

@@ -28,25 +28,25 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor run, Stack
     {
         var state = context.Tx.State;
         if (state.FindStack(name) is not { IsRemoved: false } stack)
-            return NotFoundErrors.OfStack(name);
-        if (condition.Refuse(name, stack) is { } stale)
+            return NotFoundErrors.CreateForStack(name);
+        if (condition.Check(name, stack) is { } stale)
             return new StackChangeOutcome.PreconditionFailed(stale);
-        if ((revision ?? LastGood(state, stack)) is not { } number)
+        if ((revision ?? FindLastGoodRevision(state, stack)) is not { } number)
             return new StackChangeOutcome.Rejected($"Stack '{name}' has no earlier revision that was deployed successfully. List its revisions with 'gantry stack history {name}'.");
         if (state.FindStackRevision(name, number) is not { } earlier)
             return new StackChangeOutcome.NotFound($"Stack '{name}' has no revision {number}, or it is no longer stored. List the available revisions with 'gantry stack history {name}'.");
         if (number == stack.Revision)
-            return context.Unchanged(name, service: null, $"Stack '{name}' is already at revision {number}.");
+            return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already at revision {number}.");
 
         var spec = new StackSpec(name, earlier.Services, earlier.Networks, earlier.Volumes);
-        if ((caller.RefuseReach(StackHostPrivilegeDetector.Of(state, spec)) ?? caller.RefuseForeign(CrossStackReferenceFinder.Of(state, spec))) is { } forbidden)
+        if ((caller.CheckHostAccess(StackHostPrivilegeDetector.Detect(state, spec)) ?? caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(state, spec))) is { } forbidden)
             return forbidden;
-        if (checks.Problems(state, spec).Concat(MissingSecrets(state, spec)).ToList() is { Count: > 0 } problems)
-            return StackChangeOutcome.Rejected.Because(problems);
+        if (checks.Validate(state, spec).Concat(FindMissingSecrets(state, spec)).ToList() is { Count: > 0 } problems)
+            return StackChangeOutcome.Rejected.FromProblems(problems);
 
         var to = stack.Revision + 1;
         context.Tx.Put(earlier with { Number = to, CreatedAt = context.Now, CreatedBy = context.Actor.Name, Prune = true, RollbackTo = number, RunsJobs = runsJobs });
-        context.Tx.Put(StackHostPrivilegeDetector.WithPlain(state, stack, spec, caller.Access) with { Revision = to, Claims = StackResourceClaimCollector.Of(spec), GrantedAccess = StackHostPrivilegeDetector.Granted(state, spec), UpdatedAt = context.Now, UpdatedBy = context.Actor.Name, IsStopped = false });
+        context.Tx.Put(StackHostPrivilegeDetector.WithPlain(state, stack, spec, caller.Access) with { Revision = to, Claims = StackResourceClaimCollector.Collect(spec), GrantedAccess = StackHostPrivilegeDetector.GetGrantedPrivileges(state, spec), UpdatedAt = context.Now, UpdatedBy = context.Actor.Name, IsStopped = false });
         var deployment = context.Begin(DeploymentTrigger.Rollback, name, null, stack.Revision, to) with { Message = $"Rollback to revision {number}" };
         context.Tx.Put(deployment);
         context.RecordEvent(EventType.StackDeployed, $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}.", name);
@@ -71,22 +71,22 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor run, Stack
         var awaited = OneTimeJobs.FindAwaited(target.Services);
         var skipped = target.Services.Where(spec => OneTimeJobs.Contains(spec, awaited)
             && (state.FindService(target.Stack, spec.Name) is not { } job
-                || CanonicalJson.HashOf(job.Container) != CanonicalJson.HashOf(spec.Container with { Generation = job.Generation })));
+                || CanonicalJson.ComputeHash(job.Container) != CanonicalJson.ComputeHash(spec.Container with { Generation = job.Generation })));
         if (string.Join(", ", skipped.Select(s => s.Name)) is { Length: > 0 } names)
             yield return $"The rollback does not run {names}. To run the jobs of that revision: gantry stack rollback {target.Stack} {target.Number} --run-jobs";
     }
 
-    private static int? LastGood(Snapshot state, Stack stack) => state.DeploymentsOf(stack.Name)
+    private static int? FindLastGoodRevision(Snapshot state, Stack stack) => state.GetDeployments(stack.Name)
         .Where(d => d is { State: DeploymentState.Succeeded, Service: null, Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback })
         .Where(d => d.CreatedAt >= stack.CreatedAt).Select(d => (int?)d.ToRevision).Append(stack.LastWorkingRevision)
         .Where(number => number < stack.Revision && state.FindStackRevision(stack.Name, number.Value) is not null)
         .Max();
 
     // Ten versions of each are kept, as of revisions, but others may have changed them more often.
-    private static IEnumerable<string> MissingSecrets(Snapshot state, StackSpec spec) =>
+    private static IEnumerable<string> FindMissingSecrets(Snapshot state, StackSpec spec) =>
         from service in spec.Services
         from kind in new[] { Model.Secrets.SecretKind.Secret, Model.Secrets.SecretKind.Config }
-        from grant in service.Container.GrantsOf(kind)
+        from grant in service.Container.GetGrants(kind)
         where state.FindSecret(kind, grant.Source, grant.Version) is null
-        select $"Service '{service.Name}': version {grant.Version} of the {Model.Secrets.SecretKindNames.Of(kind)} {grant.Source} is no longer stored. Deploy the stack from its compose files instead.";
+        select $"Service '{service.Name}': version {grant.Version} of the {Model.Secrets.SecretKindNames.Format(kind)} {grant.Source} is no longer stored. Deploy the stack from its compose files instead.";
 }

@@ -18,33 +18,33 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
     private const int MostServices = 1_000;
 
     /// <returns>One sentence per problem; empty when the stack can be deployed.</returns>
-    public IReadOnlyList<string> Problems(Snapshot state, StackSpec stack) =>
-        Found(state, stack).ToList() is { Count: > 0 } found ? found : [.. Claimed(state, stack)];
+    public IReadOnlyList<string> Validate(Snapshot state, StackSpec stack) =>
+        CollectProblems(state, stack).ToList() is { Count: > 0 } found ? found : [.. ValidateClaims(state, stack)];
 
-    private IEnumerable<string> Found(Snapshot state, StackSpec stack) =>
+    private IEnumerable<string> CollectProblems(Snapshot state, StackSpec stack) =>
     [
-        .. Names(stack),
-        .. Sizes(stack),
-        .. UnsupportedFeatureDetector.Problems(stack),
-        .. Sources(stack),
-        .. stack.Services.SelectMany(s => PlacementConstraintValidator.Problems(s.Placement).Select(p => $"Service '{s.Name}': {p}")),
-        .. StackEngineCompatibilityCheck.Unmet(state, stack),
-        .. Ports(state, stack),
-        .. Networks(state, stack),
-        .. Volumes(state, stack),
-        .. IngressRouteValidator.Problems(state, stack),
+        .. ValidateNames(stack),
+        .. ValidateSizes(stack),
+        .. UnsupportedFeatureDetector.FindProblems(stack),
+        .. ValidateSources(stack),
+        .. stack.Services.SelectMany(s => PlacementConstraintValidator.Validate(s.Placement).Select(p => $"Service '{s.Name}': {p}")),
+        .. StackEngineCompatibilityCheck.FindUnmetRequirements(state, stack),
+        .. ValidatePorts(state, stack),
+        .. ValidateNetworks(state, stack),
+        .. ValidateVolumes(state, stack),
+        .. IngressRouteValidator.Validate(state, stack),
     ];
 
     /// <returns>Null when the name is valid for a stack.</returns>
-    public static string? NameProblem(string name) => NamePattern().IsMatch(name)
+    public static string? ValidateName(string name) => NameRegex().IsMatch(name)
         ? null
         : $"Invalid stack name '{name}': use at most 63 characters of a-z, 0-9, '_' and '-', starting with a letter or digit.";
 
-    private static IEnumerable<string> Names(StackSpec stack)
+    private static IEnumerable<string> ValidateNames(StackSpec stack)
     {
-        if (NameProblem(stack.Name) is { } problem)
+        if (ValidateName(stack.Name) is { } problem)
             yield return problem;
-        foreach (var service in stack.Services.Where(s => !ServicePattern().IsMatch(s.Name)))
+        foreach (var service in stack.Services.Where(s => !ServiceRegex().IsMatch(s.Name)))
             yield return $"Invalid service name '{service.Name}': use at most 63 letters, digits, '_', '-' and '.', starting with a letter, digit or '_'. A '.' cannot be at the end or next to another '.'.";
 
         // DNS is case-insensitive.
@@ -52,12 +52,12 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             yield return $"Services {string.Join(" and ", same.Select(s => $"'{s.Name}'"))} have names that only differ in upper and lower case, which DNS ignores. Rename one of them.";
         foreach (var service in stack.Services)
         {
-            if (TaskName().Match(service.Name) is { Success: true } name && stack.Services.Any(s => s.Name == name.Groups[1].Value))
+            if (TaskNameRegex().Match(service.Name) is { Success: true } name && stack.Services.Any(s => s.Name == name.Groups[1].Value))
                 yield return $"The name of service '{service.Name}' is also the name of task {name.Groups[2].Value} of service '{name.Groups[1].Value}'. Rename one of them.";
         }
     }
 
-    private static IEnumerable<string> Sizes(StackSpec stack)
+    private static IEnumerable<string> ValidateSizes(StackSpec stack)
     {
         if (stack.Services.Count > MostServices)
             yield return $"Stack '{stack.Name}' has {stack.Services.Count} services; the limit is {MostServices}. Split it into several stacks.";
@@ -66,7 +66,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
     }
 
     // Only clients build: without a client's build there is no image.
-    private static IEnumerable<string> Sources(StackSpec stack)
+    private static IEnumerable<string> ValidateSources(StackSpec stack)
     {
         foreach (var service in stack.Services.Where(s => s.Container.BuiltImage is null))
         {
@@ -77,7 +77,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         }
     }
 
-    private IEnumerable<string> Ports(Snapshot state, StackSpec stack)
+    private IEnumerable<string> ValidatePorts(Snapshot state, StackSpec stack)
     {
         foreach (var (service, port) in stack.Services.SelectMany(s => s.Ports.Select(p => (s, p))))
         {
@@ -85,13 +85,13 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
                 yield return $"Service '{service.Name}' cannot publish {port}: ports in ingress mode are only published on IPv4. Use an IPv4 address, or publish the port with 'mode: host'.";
         }
 
-        var own = stack.Services.SelectMany(s => PortsOf(s).Select(p => new PortClaim($"{stack.Name}_{s.Name}", p))).ToList();
-        var others = OtherClaims(state, stack.Name).Concat(own).ToList();
+        var own = stack.Services.SelectMany(s => GetPorts(s).Select(p => new PortClaim($"{stack.Name}_{s.Name}", p))).ToList();
+        var others = GetOtherClaims(state, stack.Name).Concat(own).ToList();
         foreach (var claim in own.Where(c => c.Port.Published != 0))
         {
             if (reserved.FirstOrDefault(r => IsTaken(claim.Port, r)) is { } mine)
                 yield return $"Service '{claim.Owner}' cannot publish port {claim.Port.Published}/{claim.Port.Protocol}: it is used by Gantry itself ({mine.Use}). Choose another one.";
-            else if (PublishedPortAllocator.Conflict(claim, others) is { } conflict)
+            else if (PublishedPortAllocator.FindConflict(claim, others) is { } conflict)
                 yield return conflict;
         }
 
@@ -101,12 +101,12 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
                 yield return $"Service '{claim.Owner}' cannot publish a port from {range}/{claim.Port.Protocol}: port {mine.Port} is used by Gantry itself ({mine.Use}). Choose a range without this port.";
         }
 
-        if (Unchosen(state, stack, others) is { } exhausted)
+        if (ValidateDynamicPorts(state, stack, others) is { } exhausted)
             yield return exhausted;
     }
 
     // The numbers themselves are chosen when the services are created.
-    private static string? Unchosen(Snapshot state, StackSpec stack, List<PortClaim> others)
+    private static string? ValidateDynamicPorts(Snapshot state, StackSpec stack, List<PortClaim> others)
     {
         var taken = others.ToList();
         foreach (var service in stack.Services)
@@ -114,7 +114,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             var known = state.FindService(stack.Name, service.Name);
             foreach (var port in service.Ports.Where(p => p.Published == 0))
             {
-                if (known?.Numbered(port) is not { Published: > 0 } numbered)
+                if (known?.WithAllocatedPort(port) is not { Published: > 0 } numbered)
                 {
                     switch (PublishedPortAllocator.Choose($"{stack.Name}_{service.Name}", port, taken))
                     {
@@ -135,18 +135,18 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         return null;
     }
 
-    public static IEnumerable<PublishedPort> PortsOf(ServiceSpec service) => service.Ports.Concat(service.Container.HostPorts);
+    public static IEnumerable<PublishedPort> GetPorts(ServiceSpec service) => service.Ports.Concat(service.Container.HostPorts);
 
-    private static IEnumerable<PortClaim> OtherClaims(Snapshot state, string stack) =>
+    private static IEnumerable<PortClaim> GetOtherClaims(Snapshot state, string stack) =>
         from service in state.Services
         where !service.IsRemoved && service.Stack != stack
         from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)
         select new PortClaim(service.FullName, port);
 
     // A stack that was just deployed has no services and networks yet, only the claims in its record.
-    private static IEnumerable<string> Claimed(Snapshot state, StackSpec stack)
+    private static IEnumerable<string> ValidateClaims(Snapshot state, StackSpec stack)
     {
-        if (state.FindClaim(StoredObjectKey.OfStack(stack.Name), StackResourceClaimCollector.Of(stack)) is { } holder)
+        if (state.FindClaim(StoredObjectKey.FromStack(stack.Name), StackResourceClaimCollector.Collect(stack)) is { } holder)
             yield return $"Stack '{holder.Key.Name}' already uses {holder.Claim}. Change or remove it in one of the two stacks.";
     }
 
@@ -157,7 +157,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         string.Equals(port.Protocol, own.Protocol, StringComparison.OrdinalIgnoreCase) &&
         PortClaim.SharesAddress(port.HostIp, own.HostIp);
 
-    private static IEnumerable<string> Networks(Snapshot state, StackSpec stack)
+    private static IEnumerable<string> ValidateNetworks(Snapshot state, StackSpec stack)
     {
         // Other stacks get their subnets only with their first task.
         var declared = state.Stacks.Where(other => other.Name != stack.Name && !other.IsRemoved)
@@ -170,17 +170,17 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             // The stack's own networks that are no longer in the file are removed first.
             var others = state.Networks.Where(n => n.Name != network.Name && (n.Stack != stack.Name || stack.Networks.Any(other => other.Name == n.Name)));
             var taken = others.SelectMany(n => n.Subnets.Values).Concat(declared.Select(n => n.Subnet).OfType<string>());
-            if (network.Subnet is { } subnet && new SubnetPool(state.Settings.AddressPool).Refuse(subnet, [.. taken]) is { } refusal)
+            if (network.Subnet is { } subnet && new SubnetPool(state.Settings.AddressPool).ValidateSubnet(subnet, [.. taken]) is { } refusal)
                 yield return $"Network '{network.Name}': {refusal}";
-            if (Ipv6Conflict(network, others.Where(n => n.Stack != stack.Name).Select(n => n.Spec).Concat(declared).Concat(stack.Networks.TakeWhile(n => n.Name != network.Name))) is { } other)
+            if (FindIpv6Conflict(network, others.Where(n => n.Stack != stack.Name).Select(n => n.Spec).Concat(declared).Concat(stack.Networks.TakeWhile(n => n.Name != network.Name))) is { } other)
                 yield return $"Network '{network.Name}': Subnet {network.Ipv6Subnet} overlaps with {other.Ipv6Subnet} of network '{other.Name}'. Choose another one.";
         }
     }
 
-    private static NetworkSpec? Ipv6Conflict(NetworkSpec network, IEnumerable<NetworkSpec> others) =>
-        network.Ipv6Subnet is { } subnet ? others.FirstOrDefault(n => n is { External: false, Ipv6Subnet: { } taken } && NetworkSubnetCalculator.Overlap(subnet, taken)) : null;
+    private static NetworkSpec? FindIpv6Conflict(NetworkSpec network, IEnumerable<NetworkSpec> others) =>
+        network.Ipv6Subnet is { } subnet ? others.FirstOrDefault(n => n is { External: false, Ipv6Subnet: { } taken } && NetworkSubnetCalculator.Overlaps(subnet, taken)) : null;
 
-    private static IEnumerable<string> Volumes(Snapshot state, StackSpec stack)
+    private static IEnumerable<string> ValidateVolumes(Snapshot state, StackSpec stack)
     {
         foreach (var volume in stack.Volumes.Where(v => !v.External))
         {
@@ -190,14 +190,14 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
     }
 
     [GeneratedRegex(@"\A[a-z0-9][a-z0-9_-]{0,62}\z")]
-    private static partial Regex NamePattern();
+    private static partial Regex NameRegex();
 
     // The same names as in compose; a name is also a DNS name and part of a container's name.
     [GeneratedRegex(@"\A(?=.{1,63}\z)[A-Za-z0-9_][A-Za-z0-9_-]*(?:\.[A-Za-z0-9_-]+)*\z")]
-    private static partial Regex ServicePattern();
+    private static partial Regex ServiceRegex();
 
     [GeneratedRegex(@"\A(.+)\.([1-9][0-9]*)\z")]
-    private static partial Regex TaskName();
+    private static partial Regex TaskNameRegex();
 }
 
 /// <summary>A port that this server listens on itself.</summary>

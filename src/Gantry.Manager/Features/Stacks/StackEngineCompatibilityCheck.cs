@@ -17,28 +17,28 @@ internal static class StackEngineCompatibilityCheck
     // The key; the first API version that supports it, with its engine; which containers use it.
     private static readonly (string Key, VersionNumber Since, string Engine, Func<ContainerSpec, bool> IsAsked)[] Demands =
     [
-        ("annotations", VersionNumber.Of(1, 43), "24.0", c => c.Annotations.Count > 0),
-        ("volumes.bind.recursive with create_host_path", VersionNumber.Of(1, 42), "23.0", c => c.Mounts.Any(m => m is { Recursive: not null, CreateHostPath: true })),
-        ("volumes.bind.recursive", VersionNumber.Of(1, 44), "25.0", c => c.Mounts.Any(m => m.Recursive is "writable" or "readonly")),
-        ("volumes.volume.subpath", VersionNumber.Of(1, 45), "26.0", c => c.Mounts.Any(m => m is { Type: MountType.Volume, Subpath: not null })),
-        ("a mount of type image", VersionNumber.Of(1, 48), "28.0", c => c.Mounts.Any(m => m.Type is MountType.Image)),
-        ("networks.interface_name", VersionNumber.Of(1, 48), "28.0", c => c.Networks.Any(n => n.InterfaceName is not null)),
-        ("networks.gw_priority", VersionNumber.Of(1, 48), "28.0", c => c.Networks.Any(n => n.GatewayPriority is not null)),
-        ("mac_address on a network other than the first", VersionNumber.Of(1, 44), "25.0", c => c.Networks.Skip(1).Any(n => n.MacAddress is not null)),
+        ("annotations", VersionNumber.Create(1, 43), "24.0", c => c.Annotations.Count > 0),
+        ("volumes.bind.recursive with create_host_path", VersionNumber.Create(1, 42), "23.0", c => c.Mounts.Any(m => m is { Recursive: not null, CreateHostPath: true })),
+        ("volumes.bind.recursive", VersionNumber.Create(1, 44), "25.0", c => c.Mounts.Any(m => m.Recursive is "writable" or "readonly")),
+        ("volumes.volume.subpath", VersionNumber.Create(1, 45), "26.0", c => c.Mounts.Any(m => m is { Type: MountType.Volume, Subpath: not null })),
+        ("a mount of type image", VersionNumber.Create(1, 48), "28.0", c => c.Mounts.Any(m => m.Type is MountType.Image)),
+        ("networks.interface_name", VersionNumber.Create(1, 48), "28.0", c => c.Networks.Any(n => n.InterfaceName is not null)),
+        ("networks.gw_priority", VersionNumber.Create(1, 48), "28.0", c => c.Networks.Any(n => n.GatewayPriority is not null)),
+        ("mac_address on a network other than the first", VersionNumber.Create(1, 44), "25.0", c => c.Networks.Skip(1).Any(n => n.MacAddress is not null)),
     ];
 
     // Without it, a container is merely reported as healthy later.
-    private static readonly VersionNumber SinceStartInterval = VersionNumber.Of(1, 44);
+    private static readonly VersionNumber SinceStartInterval = VersionNumber.Create(1, 44);
 
     /// <returns>One sentence for each such feature that a service uses.</returns>
-    public static IEnumerable<string> Unmet(Snapshot state, StackSpec stack)
+    public static IEnumerable<string> FindUnmetRequirements(Snapshot state, StackSpec stack)
     {
         var nodes = state.Nodes.OrderBy(n => n.Name, StringComparer.Ordinal).ToList();
         if (nodes.Count == 0 || nodes.Exists(n => VersionNumber.TryParse(n.Facts.EngineApiVersion) is null))
             return [];
 
         var newest = nodes.Select(n => VersionNumber.TryParse(n.Facts.EngineApiVersion)).Max();
-        var spoken = Spoken(nodes);
+        var spoken = FormatApiVersions(nodes);
         return from service in stack.Services
                from demand in Demands
                where demand.Since.CompareTo(newest) > 0 && demand.IsAsked(service.Container)
@@ -47,7 +47,7 @@ internal static class StackEngineCompatibilityCheck
     }
 
     /// <returns>One sentence for each key that older engines in the cluster do not support: workers omit it there.</returns>
-    public static IEnumerable<string> LeftOut(Snapshot state, StackSpec stack)
+    public static IEnumerable<string> FindIgnoredKeys(Snapshot state, StackSpec stack)
     {
         var older = state.Nodes
             .Where(n => VersionNumber.TryParse(n.Facts.EngineApiVersion)?.CompareTo(SinceStartInterval) < 0)
@@ -56,9 +56,9 @@ internal static class StackEngineCompatibilityCheck
         return from service in stack.Services
                where older.Count > 0 && service.Container.HealthCheck?.StartInterval is not null
                select $"Service '{service.Name}': healthcheck.start_interval needs Docker API {SinceStartInterval} (Docker Engine 25.0) and is ignored on "
-                   + $"older nodes ({Spoken(older)}): there, starting containers are checked every healthcheck.interval.";
+                   + $"older nodes ({FormatApiVersions(older)}): there, starting containers are checked every healthcheck.interval.";
     }
 
-    private static string Spoken(List<Node> nodes) =>
+    private static string FormatApiVersions(List<Node> nodes) =>
         string.Join(", ", nodes.Take(MostNamed).Select(n => $"{n.Name} has {n.Facts.EngineApiVersion}")) + (nodes.Count > MostNamed ? ", …" : "");
 }

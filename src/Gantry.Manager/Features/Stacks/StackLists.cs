@@ -13,9 +13,9 @@ namespace Gantry.Manager.Features.Stacks;
 internal static class StackLists
 {
     public static WatchableList<StackItem> Create() => new(
-        state => state.Stacks.Select(s => StackItemMapper.Of(state, s)),
+        state => state.Stacks.Select(s => StackItemMapper.ToItem(state, s)),
         item => item.Name,
-        (state, name) => state.FindStack(name) is { } stack ? StackItemMapper.Of(state, stack) : null,
+        (state, name) => state.FindStack(name) is { } stack ? StackItemMapper.ToItem(state, stack) : null,
         (_, change) => change switch
         {
             ObjectChange.Of<Stack> stack => [stack.Latest.Name],
@@ -28,14 +28,14 @@ internal static class StackLists
         ApiJsonContext.Default.ListResponseStackItem,
         ApiJsonContext.Default.WatchEventStackItem)
     {
-        PartFor = (_, item, caller) => caller.MaySee(item.Name) ? item : null,
+        PartFor = (_, item, caller) => caller.CanSee(item.Name) ? item : null,
     };
 
     public static WatchableList<StackRevisionItem> CreateRevisionList(string stack) => new(
-        state => StackItemMapper.RevisionsOf(state, stack),
+        state => StackItemMapper.ListRevisions(state, stack),
         item => $"{item.Revision}",
-        (state, id) => StackItemMapper.RevisionsOf(state, stack).FirstOrDefault(r => $"{r.Revision}" == id),
-        (state, change) => change is ObjectChange.Of<StackRevision> or ObjectChange.Of<Deployment> ? StackItemMapper.RevisionsOf(state, stack).Select(r => $"{r.Revision}") : [],
+        (state, id) => StackItemMapper.ListRevisions(state, stack).FirstOrDefault(r => $"{r.Revision}" == id),
+        (state, change) => change is ObjectChange.Of<StackRevision> or ObjectChange.Of<Deployment> ? StackItemMapper.ListRevisions(state, stack).Select(r => $"{r.Revision}") : [],
         ApiJsonContext.Default.ListResponseStackRevisionItem,
         ApiJsonContext.Default.WatchEventStackRevisionItem);
 }

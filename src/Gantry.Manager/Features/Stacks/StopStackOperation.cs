@@ -14,14 +14,14 @@ internal sealed class StopStackOperation(ControlOperationExecutor run)
     internal static StackChangeOutcome Apply(ChangeContext context, string name, bool stop, StackEtagPrecondition condition)
     {
         if (context.Tx.State.FindStack(name) is not { } stack)
-            return NotFoundErrors.OfStack(name);
-        if (condition.Refuse(name, stack) is { } stale)
+            return NotFoundErrors.CreateForStack(name);
+        if (condition.Check(name, stack) is { } stale)
             return new StackChangeOutcome.PreconditionFailed(stale);
         if (stack.IsRemoved)
             return new StackChangeOutcome.Rejected($"Stack '{name}' is being removed. Deploy it again to bring it back.");
 
         if (stack.IsStopped == stop)
-            return context.Unchanged(name, service: null, $"Stack '{name}' is already {(stop ? "stopped" : "started")}.");
+            return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already {(stop ? "stopped" : "started")}.");
 
         context.Tx.Put(stack with { IsStopped = stop, UpdatedAt = context.Now, UpdatedBy = context.Actor.Name });
         var kind = stop ? DeploymentTrigger.Stop : DeploymentTrigger.Start;

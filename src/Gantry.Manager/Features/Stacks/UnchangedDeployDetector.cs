@@ -18,7 +18,7 @@ internal static class UnchangedDeployDetector
 
         // Compose returns all three sorted by name, whatever the order in the files.
         var spec = request.Stack;
-        return deployed.Services.Select(CanonicalJson.HashOf).SequenceEqual(spec.Services.Select(CanonicalJson.HashOf))
+        return deployed.Services.Select(CanonicalJson.ComputeHash).SequenceEqual(spec.Services.Select(CanonicalJson.ComputeHash))
             && JsonWithoutDefaults.AreEqual(deployed.Networks, spec.Networks)
             && JsonWithoutDefaults.AreEqual(deployed.Volumes, spec.Volumes)
             && AreAsDeployed(state, stack, spec.Services, request.Prune);
@@ -32,7 +32,7 @@ internal static class UnchangedDeployDetector
         if (stack.AppliedRevision != stack.Revision)
             return true;
 
-        var present = state.ServicesOf(stack.Name).Where(s => s is { IsRemoved: false, OneOffOf: null }).ToDictionary(s => s.Name);
+        var present = state.GetServices(stack.Name).Where(s => s is { IsRemoved: false, OneOffOf: null }).ToDictionary(s => s.Name);
         if (prune && present.Count > specs.Count)
             return false;
         return specs.All(s => present.TryGetValue(s.Name, out var service)

@@ -21,18 +21,18 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
 
     public async Task RunAsync(HttpContext http, CancellationToken ct)
     {
-        var task = Runnable(http);
+        var task = ResolveRunningTask(http);
         if (!http.WebSockets.IsWebSocketRequest)
-            throw ApiProblemFactory.InvalidRequest($"Commands in containers need a WebSocket with sub-protocol {Protocol}: send an upgrade request, or use 'gantry exec'.");
+            throw ApiProblemFactory.CreateInvalidRequest($"Commands in containers need a WebSocket with sub-protocol {Protocol}: send an upgrade request, or use 'gantry exec'.");
         if (!http.WebSockets.WebSocketRequestedProtocols.Contains(Protocol))
-            throw ApiProblemFactory.InvalidRequest($"The WebSocket must request sub-protocol {Protocol}.");
+            throw ApiProblemFactory.CreateInvalidRequest($"The WebSocket must request sub-protocol {Protocol}.");
 
         await using var worker = await api.Streams.OpenAsync(task.NodeId!.Value, id => new WorkerStreamRequest(id, WorkerStreamType.Exec, task.Id), ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(Protocol);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var line = new ExecStreamPair(socket, worker);
-        var typing = line.InAsync(start => AdmitAsync(http, task, start, ct), ending.Token);
-        var showing = line.OutAsync(ending.Token);
+        var typing = line.RelayInputAsync(start => AdmitAsync(http, task, start, ct), ending.Token);
+        var showing = line.RelayOutputAsync(ending.Token);
         try
         {
             // The session ends when the client disconnects, but not when it only closes stdin.
@@ -58,7 +58,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
 
     private async Task<string?> AdmitAsync(HttpContext http, ServiceTask task, ExecRequest start, CancellationToken ct)
     {
-        if (start.User is { Length: > 0 } user && http.Caller.RefuseUse(StackHostPrivilegeDetector.OfUser(api.Store.Current, "--user", user)) is { } forbidden)
+        if (start.User is { Length: > 0 } user && http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectUser(api.Store.Current, "--user", user)) is { } forbidden)
         {
             // Read by DeniedRequestRecorder, because it is too late to send status 403.
             http.Features.Set(forbidden);
@@ -92,14 +92,14 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
             await jobs.CancelAsync(task.ServiceId, number: null, ServiceEtagPrecondition.None, http.Caller.Actor, dryRun: false, CancellationToken.None);
     }
 
-    private ServiceTask Runnable(HttpContext http)
+    private ServiceTask ResolveRunningTask(HttpContext http)
     {
         var state = api.Store.Current;
-        var task = state.TaskNamed(http.RouteText("task"));
+        var task = state.ResolveTask(http.GetRouteText("task"));
         if (state.FindRevision(task.ServiceId, task.Revision) is { } revision)
-            ApiProblemFactory.ThrowIf(http.Caller.RefuseUse(StackHostPrivilegeDetector.Of(state, task.Stack, task.Service, revision.Container)));
+            ApiProblemFactory.ThrowIf(http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(state, task.Stack, task.Service, revision.Container)));
         return task is { NodeId: not null, State: TaskState.Running } || (task.State == TaskState.Ready && state.Find(task.ServiceId) is { AwaitsClient: true })
             ? task
-            : throw ApiProblemFactory.Refused($"Cannot run a command in {TaskSlotQueries.GetName(state, task)}, because it is {task.StateWord}, not running. Run 'gantry explain' to see why.");
+            : throw ApiProblemFactory.CreateRefused($"Cannot run a command in {TaskSlotQueries.GetName(state, task)}, because it is {task.StateWord}, not running. Run 'gantry explain' to see why.");
     }
 }

@@ -14,7 +14,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
 
     /// <summary>Returns when the client has disconnected, or has sent something that is not of the protocol.</summary>
     /// <param name="starting">Awaited before the worker learns of the command. Returns why it must not run, or null.</param>
-    public async Task InAsync(Func<ExecRequest, Task<string?>> starting, CancellationToken ct)
+    public async Task RelayInputAsync(Func<ExecRequest, Task<string?>> starting, CancellationToken ct)
     {
         var message = new ArrayBufferWriter<byte>(ChunkBytes);
         try
@@ -27,7 +27,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     return;
                 if (message.WrittenCount == 0)
                     continue;
-                if (type == WebSocketMessageType.Text && CommandIn(message.WrittenSpan) is { } start && await starting(start) is { } refusal)
+                if (type == WebSocketMessageType.Text && ParseCommand(message.WrittenSpan) is { } start && await starting(start) is { } refusal)
                 {
                     await SendErrorAsync(refusal, ct);
                     continue;
@@ -46,7 +46,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
         }
     }
 
-    private static ExecRequest? CommandIn(ReadOnlySpan<byte> message) =>
+    private static ExecRequest? ParseCommand(ReadOnlySpan<byte> message) =>
         JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage) is { Start: { } start and not { Attach: true, Command.Count: 0 } } ? start : null;
 
     private Task SendErrorAsync(string error, CancellationToken ct) =>
@@ -66,10 +66,10 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
     }
 
     /// <summary>Returns when the command has ended, after sending its exit code or why there is none.</summary>
-    public async Task OutAsync(CancellationToken ct)
+    public async Task RelayOutputAsync(CancellationToken ct)
     {
         var isEnded = false;
-        while (!isEnded && await NextAsync(ct) is { } frame)
+        while (!isEnded && await ReadFrameAsync(ct) is { } frame)
         {
             if (frame.Channel == ExecChannel.Control)
             {
@@ -88,7 +88,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
             await SendErrorAsync("The connection to the worker was lost before the command finished; it may still be running.", ct);
     }
 
-    private async Task<ExecFrame?> NextAsync(CancellationToken ct)
+    private async Task<ExecFrame?> ReadFrameAsync(CancellationToken ct)
     {
         try
         {

@@ -16,18 +16,18 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
     // A user is waiting for the response, and the log lines are optional.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    public Task<Explanation> OfTaskAsync(HttpContext http, CancellationToken ct)
+    public Task<Explanation> ExplainTaskAsync(HttpContext http, CancellationToken ct)
     {
         var state = api.Store.Current;
-        var task = state.TaskNamed(http.RouteText("task"));
-        var explanation = TaskExplainer.Of(state, task, api.Time.GetUtcNow()) with { Subject = TaskSlotQueries.GetName(state, task) };
-        return WithLinesAsync(explanation, task.State >= TaskState.Starting ? task : TaskExplanationDetailCollector.Predecessor(state, task), ct);
+        var task = state.ResolveTask(http.GetRouteText("task"));
+        var explanation = TaskExplainer.Explain(state, task, api.Time.GetUtcNow()) with { Subject = TaskSlotQueries.GetName(state, task) };
+        return WithLinesAsync(explanation, task.State >= TaskState.Starting ? task : TaskExplanationDetailCollector.FindPredecessor(state, task), ct);
     }
 
-    public Task<Explanation> OfServiceAsync(HttpContext http, CancellationToken ct)
+    public Task<Explanation> ExplainServiceAsync(HttpContext http, CancellationToken ct)
     {
         var state = api.Store.Current;
-        var (explanation, task) = ServiceExplainer.Of(state, state.ServiceNamed(http.RouteText("service")), api.Time.GetUtcNow());
+        var (explanation, task) = ServiceExplainer.Explain(state, state.ResolveService(http.GetRouteText("service")), api.Time.GetUtcNow());
         return WithLinesAsync(explanation, task, ct);
     }
 

@@ -12,7 +12,7 @@ internal static class PublishedPortFormatter
 
         // As docker shows them: a file's range may have thousands.
         List<(PublishedPort First, PublishedPort Last)> ranges = [];
-        foreach (var port in spec.Ports.Select(service.Numbered).Concat(spec.Container.HostPorts))
+        foreach (var port in spec.Ports.Select(service.WithAllocatedPort).Concat(spec.Container.HostPorts))
         {
             if (ranges is [.., var (first, last)] && last.Published > 0 && port == last with { Published = last.Published + 1, Target = last.Target + 1 })
                 ranges[^1] = (first, port);

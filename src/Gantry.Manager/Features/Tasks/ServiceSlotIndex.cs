@@ -24,15 +24,15 @@ internal sealed class ServiceSlotIndex
     private ServiceSlotIndex(Snapshot state, Service service)
     {
         _service = service;
-        _tasks = state.TasksOf(service.Id).ToLookup(TaskSlotQueries.GetSlot, t => t.Id);
+        _tasks = state.GetTasks(service.Id).ToLookup(TaskSlotQueries.GetSlot, t => t.Id);
         var present = TaskSlotQueries.GetCurrentTasks(state, service).ToList();
         _present = [.. present.Select(t => t.Id)];
         _slots = [.. present.Select(TaskSlotQueries.GetSlot)];
     }
 
-    public static ServiceSlotIndex Of(Snapshot state, Service service)
+    public static ServiceSlotIndex FromService(Snapshot state, Service service)
     {
-        if (state.MarkOf(service.Id) is not { } mark)
+        if (state.GetTasksChangeToken(service.Id) is not { } mark)
             return new ServiceSlotIndex(state, service);
         if (Known.TryGetValue(mark, out var known) && ReferenceEquals(known._service, service))
             return known;
@@ -45,8 +45,8 @@ internal sealed class ServiceSlotIndex
     public bool IsPresent(ServiceTask task) => _present.Contains(task.Id);
 
     /// <summary>Whether the service still has its slot.</summary>
-    public bool HasSlotOf(ServiceTask task) => _slots.Contains(TaskSlotQueries.GetSlot(task));
+    public bool HasSlot(ServiceTask task) => _slots.Contains(TaskSlotQueries.GetSlot(task));
 
     /// <summary>All tasks that the slot of this one had.</summary>
-    public IEnumerable<TaskId> InSlotOf(ServiceTask task) => _tasks[TaskSlotQueries.GetSlot(task)];
+    public IEnumerable<TaskId> GetSlotHistory(ServiceTask task) => _tasks[TaskSlotQueries.GetSlot(task)];
 }

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>Converts tasks to their API representation. Pure.</summary>
 internal static class TaskItemMapper
 {
-    public static TaskItem Of(Snapshot state, ServiceTask task)
+    public static TaskItem ToItem(Snapshot state, ServiceTask task)
     {
         var service = state.Find(task.ServiceId);
         var node = TaskSlotQueries.FindNodeName(state, task);
@@ -32,9 +32,9 @@ internal static class TaskItemMapper
             GetStatus(task))
         {
             RestartsAt = IsRestarting(task) ? task.NotBefore : null,
-            Overrides = task.IsLive && service is { Overrides.IsEmpty: false } ? [.. ServiceOverrideFormatter.Of(service)] : [],
+            Overrides = task.IsLive && service is { Overrides.IsEmpty: false } ? [.. ServiceOverrideFormatter.Format(service)] : [],
             LostAt = task.HasEnded ? null : task.LostAt,
-            NodeProblem = NodeLossTracker.UnheardOn(state, task)?.Problem,
+            NodeProblem = NodeLossTracker.FindUnreachableNode(state, task)?.Problem,
         };
     }
 

@@ -10,13 +10,13 @@ namespace Gantry.Manager.Features.Tasks;
 internal static class TaskLists
 {
     public static WatchableList<TaskItem> Create(TaskFilter filter) => new(
-        state => filter.In(state).Select(t => TaskItemMapper.Of(state, t)),
+        state => filter.Apply(state).Select(t => TaskItemMapper.ToItem(state, t)),
         item => item.Id.ToString(),
-        (state, id) => state.Find(TaskId.Parse(id)) is { } task && filter.Shows(state, task) ? TaskItemMapper.Of(state, task) : null,
-        (state, change) => change is ObjectChange.Of<ServiceTask> { Latest: var task } && filter.Concerns(task) ? filter.Affected(state, task).Select(id => id.ToString()) : [],
+        (state, id) => state.Find(TaskId.Parse(id)) is { } task && filter.IsVisible(state, task) ? TaskItemMapper.ToItem(state, task) : null,
+        (state, change) => change is ObjectChange.Of<ServiceTask> { Latest: var task } && filter.Matches(task) ? filter.GetAffectedIds(state, task).Select(id => id.ToString()) : [],
         ApiJsonContext.Default.ListResponseTaskItem,
         ApiJsonContext.Default.WatchEventTaskItem)
     {
-        PartFor = (_, item, caller) => caller.MaySee(item.Stack) ? item : null,
+        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
     };
 }

@@ -27,7 +27,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
     public async IAsyncEnumerable<LogLine> ReadAsync(TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
     {
         var tasks = (tasksOf(store.Current) ?? []).Where(TaskLogReader.HasOutput).ToList();
-        await foreach (var line in PastAsync(tasks, range with { Follow = false }, ct))
+        await foreach (var line in ReadHistoryAsync(tasks, range with { Follow = false }, ct))
             yield return line;
         _read.UnionWith(tasks.Where(t => t.HasEnded).Select(t => t.Id));
         if (!range.Follow)
@@ -35,7 +35,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
 
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var lines = Channel.CreateBounded<LogLine>(new BoundedChannelOptions(1_000) { SingleReader = true });
-        var feeding = FeedAsync(range, lines.Writer, leaving.Token);
+        var feeding = PumpTasksAsync(range, lines.Writer, leaving.Token);
         try
         {
             await foreach (var line in lines.Reader.ReadAllAsync(ct))
@@ -48,7 +48,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
         }
     }
 
-    private async IAsyncEnumerable<LogLine> PastAsync(List<ServiceTask> tasks, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<LogLine> ReadHistoryAsync(List<ServiceTask> tasks, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
     {
         var next = new PriorityQueue<(TaskId Id, IAsyncEnumerator<LogLine> Lines), DateTimeOffset>();
         var open = new List<IAsyncEnumerator<LogLine>>();
@@ -58,7 +58,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
                 _positions[task.Id] = new LogPosition(range.Tail);
 
             // In parallel: an unresponsive node causes a wait, and may have many of the tasks.
-            open.AddRange(tasks.Select(task => SafelyAsync(task, range, ct).GetAsyncEnumerator(ct)));
+            open.AddRange(tasks.Select(task => ReadOrReportFailureAsync(task, range, ct).GetAsyncEnumerator(ct)));
             var isAny = await Task.WhenAll(open.Select(lines => lines.MoveNextAsync().AsTask()));
             for (var i = 0; i < tasks.Count; i++)
             {
@@ -81,7 +81,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
         }
     }
 
-    private async Task FeedAsync(TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
+    private async Task PumpTasksAsync(TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
     {
         var pumps = new Dictionary<TaskId, Task>();
         try
@@ -98,7 +98,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
                 var running = pumps.Values.Where(p => !p.IsCompleted).ToList();
                 if (tasks is null && running.Count == 0)
                     return;
-                await Task.WhenAny([store.ChangedAsync(state.Revision, ct), .. running]);
+                await Task.WhenAny([store.WaitForChangeAsync(state.Revision, ct), .. running]);
                 ct.ThrowIfCancellationRequested();
             }
         }
@@ -134,7 +134,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
     private async Task<bool> ReadOnAsync(ServiceTask task, LogPosition position, TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
     {
         var (hasNew, hasFailed) = (false, false);
-        await foreach (var line in SafelyAsync(task, position.Resume(range), ct))
+        await foreach (var line in ReadOrReportFailureAsync(task, position.Resume(range), ct))
         {
             hasFailed = line.Stream == LogLine.OwnStream;
             if (!hasFailed)
@@ -153,7 +153,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
     }
 
     // An unreachable node must not hide the output of the others: one line reports it instead.
-    private async IAsyncEnumerable<LogLine> SafelyAsync(ServiceTask task, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(ServiceTask task, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
     {
         await using var lines = logs.ReadAsync(task, range, ct).GetAsyncEnumerator(ct);
         while (true)

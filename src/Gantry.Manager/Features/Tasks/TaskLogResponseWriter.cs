@@ -28,12 +28,12 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
         ("tail", "Number of lines to return from the end of each task's logs (default: all lines)."),
     ];
 
-    public Task OfTaskAsync(HttpContext http, CancellationToken ct)
+    public Task WriteTaskLogsAsync(HttpContext http, CancellationToken ct)
     {
         var state = api.Store.Current;
-        var task = state.TaskNamed(http.RouteText("task"));
+        var task = state.ResolveTask(http.GetRouteText("task"));
         if (task is { HasEnded: true, Observed.IsContainerGone: true })
-            throw ApiProblemFactory.LogsGone($"The logs of {TaskSlotQueries.GetName(state, task)} were deleted with its container; the task ended at {task.EndedAt ?? task.Observed.At:yyyy-MM-ddTHH:mm:ssZ}. Only the last two tasks of a slot keep their logs.");
+            throw ApiProblemFactory.CreateLogsGone($"The logs of {TaskSlotQueries.GetName(state, task)} were deleted with its container; the task ended at {task.EndedAt ?? task.Observed.At:yyyy-MM-ddTHH:mm:ssZ}. Only the last two tasks of a slot keep their logs.");
 
         // An ended task writes nothing more, so following stops.
         var isFirst = true;
@@ -49,28 +49,28 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
             ct);
     }
 
-    public Task OfServiceAsync(HttpContext http, CancellationToken ct)
+    public Task WriteServiceLogsAsync(HttpContext http, CancellationToken ct)
     {
-        var service = api.Store.Current.ServiceNamed(http.RouteText("service"));
-        var run = http.QueryNumber("run", int.MaxValue);
+        var service = api.Store.Current.ResolveService(http.GetRouteText("service"));
+        var run = http.GetQueryNumber("run", int.MaxValue);
         if (run is { } number && api.Store.Current.FindRun(service.Id, number) is null)
-            throw ApiProblemFactory.NotFound($"{service.FullName} has no run {number}, or it is no longer stored. List the runs with 'gantry job history {service.FullName}'.");
-        return WriteAsync(http, now => TasksOf(now, service.Id, run), ct);
+            throw ApiProblemFactory.CreateNotFound($"{service.FullName} has no run {number}, or it is no longer stored. List the runs with 'gantry job history {service.FullName}'.");
+        return WriteAsync(http, now => FindTasks(now, service.Id, run), ct);
     }
 
-    public Task OfStackAsync(HttpContext http, CancellationToken ct)
+    public Task WriteStackLogsAsync(HttpContext http, CancellationToken ct)
     {
-        var stack = api.Store.Current.StackNamed(http.RouteText("name")).Name;
-        return WriteAsync(http, now => now.FindStack(stack) is null ? null : [.. now.ServicesOf(stack).SelectMany(s => now.TasksOf(s.Id))], ct);
+        var stack = api.Store.Current.ResolveStack(http.GetRouteText("name")).Name;
+        return WriteAsync(http, now => now.FindStack(stack) is null ? null : [.. now.GetServices(stack).SelectMany(s => now.GetTasks(s.Id))], ct);
     }
 
     /// <param name="run">Null: of all runs, or of a service that is no job.</param>
-    private static List<ServiceTask>? TasksOf(Snapshot state, ServiceId id, int? run) =>
-        state.Find(id) is null ? null : [.. state.TasksOf(id).Where(t => run is null || t.Run == run)];
+    private static List<ServiceTask>? FindTasks(Snapshot state, ServiceId id, int? run) =>
+        state.Find(id) is null ? null : [.. state.GetTasks(id).Where(t => run is null || t.Run == run)];
 
     private async Task WriteAsync(HttpContext http, Func<Snapshot, IReadOnlyList<ServiceTask>?> tasksOf, CancellationToken ct)
     {
-        var range = new TaskLogOptions(http.QueryFlag("follow"), http.QueryTime("since"), http.QueryTime("until"), http.QueryNumber("tail", MostLines));
+        var range = new TaskLogOptions(http.GetQueryFlag("follow"), http.GetQueryTime("since"), http.GetQueryTime("until"), http.GetQueryNumber("tail", MostLines));
         var logs = new TaskLogMerger(api.Store, new TaskLogReader(api.Store, api.Streams), api.Time, tasksOf);
         http.Response.ContentType = "application/x-ndjson";
         http.Response.Headers["X-Accel-Buffering"] = "no";

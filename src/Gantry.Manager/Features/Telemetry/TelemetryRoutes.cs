@@ -21,37 +21,37 @@ internal static class TelemetryRoutes
         var problems = new ProblemResponseMiddleware(app.Services.GetRequiredService<ILoggerFactory>().CreateLogger<ProblemResponseMiddleware>());
         app.Use(next => http => problems.InvokeAsync(http, next));
 
-        Get(app, "/health", "Liveness: whether the process responds.", http => TextAsync(http, "application/json", """{"status":"ok"}"""));
-        Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http => ReadyAsync(http, facts));
-        Get(app, "/metrics", "Metrics in Prometheus text format.", http => TextAsync(http, "text/plain; version=0.0.4; charset=utf-8", PrometheusMetricsFormatter.Text(store, usages, facts, time)));
-        Get(app, "/openapi/v1.json", "The control API's OpenAPI document.", async http => await BytesAsync(http, "application/json", await openApi(http.RequestAborted)));
-        Get(app, "/swagger/{file?}", "Swagger UI.", SwaggerAsync);
+        Get(app, "/health", "Liveness: whether the process responds.", http => WriteTextAsync(http, "application/json", """{"status":"ok"}"""));
+        Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http => ServeReadinessAsync(http, facts));
+        Get(app, "/metrics", "Metrics in Prometheus text format.", http => WriteTextAsync(http, "text/plain; version=0.0.4; charset=utf-8", PrometheusMetricsFormatter.Format(store, usages, facts, time)));
+        Get(app, "/openapi/v1.json", "The control API's OpenAPI document.", async http => await WriteBytesAsync(http, "application/json", await openApi(http.RequestAborted)));
+        Get(app, "/swagger/{file?}", "Swagger UI.", ServeSwaggerAsync);
         RouteMetadata.RequireOnAllRoutes(app);
     }
 
     private static void Get(WebApplication app, string pattern, string summary, RequestDelegate handler) =>
         app.MapMethods(pattern, [HttpMethods.Get, HttpMethods.Head], handler).WithMetadata(new RouteMetadata(AccessLevel.Public, summary));
 
-    private static async Task ReadyAsync(HttpContext http, ServerRuntimeStatus facts)
+    private static async Task ServeReadinessAsync(HttpContext http, ServerRuntimeStatus facts)
     {
         var checks = await facts.Checks(http.RequestAborted);
         var item = new ReadinessResponse(checks.All(c => c.Problem is null), checks);
         http.Response.StatusCode = item.Ready ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
-        await BytesAsync(http, "application/json", JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.ReadinessResponse));
+        await WriteBytesAsync(http, "application/json", JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.ReadinessResponse));
     }
 
-    private static Task SwaggerAsync(HttpContext http)
+    private static Task ServeSwaggerAsync(HttpContext http)
     {
         // A route matches with and without a trailing slash, but the page uses relative links to its files.
         if (http.Request.Path != "/swagger")
-            return SwaggerUiFileServer.SendAsync(http, http.RouteText("file"));
+            return SwaggerUiFileServer.SendAsync(http, http.GetRouteText("file"));
         http.Response.Redirect("/swagger/");
         return Task.CompletedTask;
     }
 
-    private static Task TextAsync(HttpContext http, string type, string text) => BytesAsync(http, type, Encoding.UTF8.GetBytes(text));
+    private static Task WriteTextAsync(HttpContext http, string type, string text) => WriteBytesAsync(http, type, Encoding.UTF8.GetBytes(text));
 
-    private static Task BytesAsync(HttpContext http, string type, byte[] body)
+    private static Task WriteBytesAsync(HttpContext http, string type, byte[] body)
     {
         http.Response.ContentType = type;
         http.Response.ContentLength = body.Length;

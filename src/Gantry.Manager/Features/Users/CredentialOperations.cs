@@ -33,8 +33,8 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
 
     /// <returns>Null when the text is not, or no longer, that of a credential.</returns>
     public Caller? Authenticate(EncodedCredential text) =>
-        store.Current.Find(text.Id) is { } known && known.Kind == text.Kind && CryptographicOperations.FixedTimeEquals([.. known.SecretHash], HashOf(text.Secret))
-            ? UserAccessResolver.Of(store.Current, known, time.GetUtcNow())
+        store.Current.Find(text.Id) is { } known && known.Kind == text.Kind && CryptographicOperations.FixedTimeEquals([.. known.SecretHash], ComputeHash(text.Secret))
+            ? UserAccessResolver.Resolve(store.Current, known, time.GetUtcNow())
             : null;
 
     /// <param name="path">With the query, as it was sent.</param>
@@ -45,7 +45,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
         if (store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } known || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MostSkew)
             return null;
         return signature.IsBy(Encoding.ASCII.GetString(box.Open([.. known.Secret])), method, path) && _nonces.Add($"{signature.Key} {signature.Nonce}", now)
-            ? UserAccessResolver.Of(store.Current, known, now)
+            ? UserAccessResolver.Resolve(store.Current, known, now)
             : null;
     }
 
@@ -57,13 +57,13 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
             return null;
         var text = new EncodedCredential(known.Kind, known.Id, Encoding.ASCII.GetString(box.Open([.. known.Secret])));
         var expected = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{text}"), body));
-        return CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(expected), Encoding.ASCII.GetBytes(signature)) ? UserAccessResolver.Of(store.Current, known, time.GetUtcNow()) : null;
+        return CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(expected), Encoding.ASCII.GetBytes(signature)) ? UserAccessResolver.Resolve(store.Current, known, time.GetUtcNow()) : null;
     }
 
     /// <summary>
     /// Returns the current permissions of a credential's holder; null if the credential is no longer valid.
     /// </summary>
-    public Caller? Now(CredentialId id) => store.Current.Find(id) is { } known ? UserAccessResolver.Of(store.Current, known, time.GetUtcNow()) : null;
+    public Caller? FindCurrentCaller(CredentialId id) => store.Current.Find(id) is { } known ? UserAccessResolver.Resolve(store.Current, known, time.GetUtcNow()) : null;
 
     /// <summary>Remembers that a credential is in use.</summary>
     public async ValueTask RecordUseAsync(CredentialId id, CancellationToken ct)
@@ -91,11 +91,11 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     public async ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> CreateAsync(string user, CreateCredentialRequest request, Actor actor, bool dryRun, CancellationToken ct)
     {
         if (request.Kind is not (CredentialKind.Token or CredentialKind.AccessKey))
-            return Refused("Only tokens and access keys can be created. To start a session, log in.");
+            return Reject("Only tokens and access keys can be created. To start a session, log in.");
         if (TimeSpan.FromSeconds(request.LifeSeconds) is var life && (life < LeastLife || life > MostLife))
-            return Refused("A token must be valid for 1 minute to 730 days.");
+            return Reject("A token must be valid for 1 minute to 730 days.");
         if (request.Name is not { Length: > 0 and <= 63 })
-            return Refused("A token needs a name of up to 63 characters that says what it is for.");
+            return Reject("A token needs a name of up to 63 characters that says what it is for.");
         return await AddAsync(user, request.Kind, request.Name, request.Roles ?? [], life, actor, EventType.CredentialCreated, dryRun, ct);
     }
 
@@ -127,19 +127,19 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     private ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> AddAsync(
         string user, CredentialKind kind, string name, IReadOnlyList<RoleGrant> roles, TimeSpan life, Actor actor, string type, bool dryRun, CancellationToken ct)
     {
-        var text = new EncodedCredential(kind, ids.NextCredential(), Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes)));
+        var text = new EncodedCredential(kind, ids.CreateCredentialId(), Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes)));
         var now = time.GetUtcNow();
         var made = new Credential(text.Id, kind, user, name, now, now + life)
         {
             Roles = roles,
-            SecretHash = HashOf(text.Secret),
+            SecretHash = ComputeHash(text.Secret),
             Secret = kind == CredentialKind.AccessKey ? box.Seal(Encoding.ASCII.GetBytes(text.Secret)) : [],
         };
         return store.UpdateAsync<ObjectChangeOutcome<(Credential, EncodedCredential)>>(
             tx =>
             {
                 if (tx.State.FindUser(user) is null)
-                    return Refused($"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'.");
+                    return Reject($"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'.");
                 foreach (var old in tx.State.Credentials.Where(c => c.ExpiresAt <= now).ToList())
                     tx.Remove(old);
                 tx.Put(made);
@@ -150,7 +150,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
             ct);
     }
 
-    private static ObjectChangeOutcome<(Credential, EncodedCredential)> Refused(string reason) => new ObjectChangeOutcome<(Credential, EncodedCredential)>.Rejected(reason);
+    private static ObjectChangeOutcome<(Credential, EncodedCredential)> Reject(string reason) => new ObjectChangeOutcome<(Credential, EncodedCredential)>.Rejected(reason);
 
-    private static byte[] HashOf(string secret) => SHA256.HashData(Encoding.ASCII.GetBytes(secret));
+    private static byte[] ComputeHash(string secret) => SHA256.HashData(Encoding.ASCII.GetBytes(secret));
 }

@@ -24,17 +24,17 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
         if (request.Code is { } code)
             await CreateFirstAsync(request, code, address, ct);
         if (await credentialOperations.LogInAsync(request, address, ct) is not var (credential, text))
-            throw ApiProblemFactory.WrongPassword("Wrong user name or password.");
-        _limits.Succeed(http.Connection.RemoteIpAddress, request.User);
+            throw ApiProblemFactory.CreateWrongPassword("Wrong user name or password.");
+        _limits.RecordSuccess(http.Connection.RemoteIpAddress, request.User);
         if (request.Browser)
         {
             // The browser forgets its old cookie, so nobody could log out of that session any more.
-            if (SessionCookie.Of(http.Request) is { } old && credentialOperations.Authenticate(old) is { } owner)
+            if (SessionCookie.Read(http.Request) is { } old && credentialOperations.Authenticate(old) is { } owner)
                 await credentialOperations.RevokeAsync(old.Id, new Actor(owner.Name, address), dryRun: false, ct);
-            http.Response.Cookies.Append(SessionCookie.Name, text.ToString(), SessionCookie.Options(credential.ExpiresAt));
+            http.Response.Cookies.Append(SessionCookie.Name, text.ToString(), SessionCookie.CreateOptions(credential.ExpiresAt));
         }
 
-        await ApiRouteTable.WriteAsync(http, new LoginResponse(UserItemMapper.Of(credential), request.Browser ? null : text.ToString()), ApiJsonContext.Default.LoginResponse);
+        await ApiRouteTable.WriteAsync(http, new LoginResponse(UserItemMapper.ToItem(credential), request.Browser ? null : text.ToString()), ApiJsonContext.Default.LoginResponse);
     }
 
     /// <summary>
@@ -42,13 +42,13 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
     /// </summary>
     public async Task<User> ChangePasswordAsync(MutatingApiRequest request)
     {
-        request.RefuseCondition("A password");
+        request.RejectPrecondition("A password");
         var (asked, name, address) = (request.Read<ChangePasswordRequest>(), request.Caller.Name, request.Http.Connection.RemoteIpAddress);
         Begin(request.Http, name);
         if (api.Store.Current.FindUser(name) is not { } user || !await Task.Run(() => PasswordHasher.Matches(asked.Current, user.PasswordHash), request.Aborted))
-            throw ApiProblemFactory.WrongPassword("Wrong current password.");
-        _limits.Succeed(address, name);
-        return ChangeResponseMapper.Done(await userOperations.StoreAsync(name, new PutUserRequest(Password: asked.New), new(MustExist: true), request.Actor, request.IsDryRun, request.Aborted));
+            throw ApiProblemFactory.CreateWrongPassword("Wrong current password.");
+        _limits.RecordSuccess(address, name);
+        return ChangeResponseMapper.GetResultOrThrow(await userOperations.StoreAsync(name, new PutUserRequest(Password: asked.New), new(MustExist: true), request.Actor, request.IsDryRun, request.Aborted));
     }
 
     public async Task LogOutAsync(HttpContext http, CancellationToken ct)
@@ -56,26 +56,26 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
         var caller = http.Caller;
         if (caller.Credential is { } credential)
             await credentialOperations.RevokeAsync(credential, caller.Actor, dryRun: false, ct);
-        http.Response.Cookies.Delete(SessionCookie.Name, SessionCookie.Options(api.Time.GetUtcNow()));
+        http.Response.Cookies.Delete(SessionCookie.Name, SessionCookie.CreateOptions(api.Time.GetUtcNow()));
         http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     /// <returns>The caller's address, as text.</returns>
     private string Begin(HttpContext http, string user)
     {
-        var address = RouteAccessCheck.AddressOf(http);
+        var address = RouteAccessCheck.GetClientAddress(http);
         if (_limits.Begin(http.Connection.RemoteIpAddress, user) is not { } wait)
             return address;
         http.Response.Headers.RetryAfter = wait.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
-        throw ApiProblemFactory.TooManyRequests($"Too many failed logins from {address}. Try again in {wait.TotalSeconds:0} seconds.");
+        throw ApiProblemFactory.CreateTooManyRequests($"Too many failed logins from {address}. Try again in {wait.TotalSeconds:0} seconds.");
     }
 
     private async Task CreateFirstAsync(LoginRequest request, string code, string address, CancellationToken ct)
     {
         if (credentialOperations.FirstUserCode is not { } expected)
-            throw ApiProblemFactory.Conflict(UserOperations.UsersExist);
+            throw ApiProblemFactory.CreateConflict(UserOperations.UsersExist);
         if (!CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(expected)))
-            throw ApiProblemFactory.WrongPassword("Wrong code. Run 'gantry ui' on the server to get the correct one.");
-        ChangeResponseMapper.Done(await userOperations.CreateFirstAsync(request.Password, new Actor(request.User, address), ct));
+            throw ApiProblemFactory.CreateWrongPassword("Wrong code. Run 'gantry ui' on the server to get the correct one.");
+        ChangeResponseMapper.GetResultOrThrow(await userOperations.CreateFirstAsync(request.Password, new Actor(request.User, address), ct));
     }
 }

@@ -15,15 +15,15 @@ internal sealed class RequestAuthenticator(AdminToken token, CredentialOperation
     private const string Scheme = "Bearer ";
 
     /// <exception cref="ApiProblemException">The client's certificate is invalid; the message tells it why.</exception>
-    public Caller? Of(HttpContext http)
+    public Caller? Authenticate(HttpContext http)
     {
         if (http.Connection.LocalIpAddress is null && http.Request.Headers.Authorization.Count == 0)
             return new Caller("local", AccessLevel.Admin);
-        return http.Request.Headers.Authorization.Count > 0 || http.Request.Cookies.ContainsKey(SessionCookie.Name) ? OfUser(http) : OfNode(http);
+        return http.Request.Headers.Authorization.Count > 0 || http.Request.Cookies.ContainsKey(SessionCookie.Name) ? AuthenticateUser(http) : AuthenticateNode(http);
     }
 
     /// <returns>Null when the token or cookie is not, or no longer, valid.</returns>
-    public Caller? OfUser(HttpContext http)
+    public Caller? AuthenticateUser(HttpContext http)
     {
         var header = http.Request.Headers.Authorization.ToString();
         if (RequestSignature.TryParse(header, out var signature))
@@ -33,20 +33,20 @@ internal sealed class RequestAuthenticator(AdminToken token, CredentialOperation
         }
 
         if (header.Length > 0)
-            return header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? OfToken(header[Scheme.Length..].Trim()) : null;
-        return SessionCookie.Of(http.Request) is { } session ? credentials.Authenticate(session) : null;
+            return header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? AuthenticateToken(header[Scheme.Length..].Trim()) : null;
+        return SessionCookie.Read(http.Request) is { } session ? credentials.Authenticate(session) : null;
     }
 
-    private Caller? OfNode(HttpContext http) => http.Connection.ClientCertificate is { } certificate
-        ? certificates.Of(certificate) switch
+    private Caller? AuthenticateNode(HttpContext http) => http.Connection.ClientCertificate is { } certificate
+        ? certificates.Authenticate(certificate) switch
         {
             NodeAuthenticationResult.AuthenticatedNode(var node, var authority) => new Caller($"node {node}", AccessLevel.Node) { Node = node, Authority = authority },
-            NodeAuthenticationResult.AuthenticationFailed(var reason) => throw ApiProblemFactory.Forbidden(reason),
+            NodeAuthenticationResult.AuthenticationFailed(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
             var other => throw new InvalidOperationException($"Unexpected authentication result: {other}."),
         }
         : null;
 
-    private Caller? OfToken(string text) =>
+    private Caller? AuthenticateToken(string text) =>
         EncodedCredential.TryParse(text, out var known) ? known.Kind == CredentialKind.Token ? credentials.Authenticate(known) : null
         : token.Matches(text) ? new Caller("admin", AccessLevel.Admin)
         : null;

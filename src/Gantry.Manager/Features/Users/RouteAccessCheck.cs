@@ -26,15 +26,15 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     /// <summary>The stack objects that a path can name, each with its ID or identifying name.</summary>
     private static readonly (string Name, Func<Snapshot, string, Caller, (string Id, string? Stack)> Find)[] Items =
     [
-        ("service", static (state, text, caller) => state.ServiceNamed(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
-        ("task", static (state, text, caller) => state.TaskNamed(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
-        ("deployment", static (state, text, caller) => state.DeploymentNamed(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
+        ("service", static (state, text, caller) => state.ResolveService(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
+        ("task", static (state, text, caller) => state.ResolveTask(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
+        ("deployment", static (state, text, caller) => state.ResolveDeployment(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
         ("volume", static (state, text, _) => (text, state.FindVolume(text)?.Stack)),
         ("network", static (state, text, _) => (text, state.FindNetwork(text)?.Stack)),
     ];
 
     /// <returns>The IP address of the client; <c>local</c> for the server's socket.</returns>
-    public static string AddressOf(HttpContext http) => http.Connection.RemoteIpAddress switch
+    public static string GetClientAddress(HttpContext http) => http.Connection.RemoteIpAddress switch
     {
         null => "local",
         { IsIPv4MappedToIPv6: true } mapped => mapped.MapToIPv4().ToString(),
@@ -45,8 +45,8 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     {
         // URLs end up in logs, histories and proxies: a token in one is no longer secret.
         if (http.Request.QueryString.HasValue && http.Request.Query.Keys.Any(IsTokenName))
-            throw ApiProblemFactory.Unauthorized("Tokens in the URL are not accepted, because URLs end up in logs. Replace this token, and send the new one as 'Authorization: Bearer TOKEN'.");
-        RefuseTwoLengths(http);
+            throw ApiProblemFactory.CreateUnauthorized("Tokens in the URL are not accepted, because URLs end up in logs. Replace this token, and send the new one as 'Authorization: Bearer TOKEN'.");
+        RejectAmbiguousLength(http);
 
         // There is no route, or the one for 'wrong method': nothing to protect.
         if (http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>() is not { } rule)
@@ -56,8 +56,8 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         if (caller is null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = MostPublicBytes;
         if (http.Request.QueryString.HasValue)
-            RefuseUnknown(http.Request, rule);
-        RefuseUnreadCondition(http.Request, rule);
+            RejectUnknownParameters(http.Request, rule);
+        RejectUnsupportedPrecondition(http.Request, rule);
         return caller?.Credential is { } credential ? InvokeAsync(http, next, credential, caller) : next(http);
     }
 
@@ -71,61 +71,61 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
 
     private void EndIfRefused(HttpContext http, CredentialId credential, Caller begun)
     {
-        if (credentials.Now(credential) is not { } now || now.In(begun.Stack) < begun.Access || begun.Stacks.Any(s => now.In(s.Key) < s.Value) || begun.AllowRules.Except(now.AllowRules).Any())
+        if (credentials.FindCurrentCaller(credential) is not { } now || now.GetAccessLevel(begun.Stack) < begun.Access || begun.Stacks.Any(s => now.GetAccessLevel(s.Key) < s.Value) || begun.AllowRules.Except(now.AllowRules).Any())
             http.Abort();
     }
 
     private Caller Admit(HttpContext http, RouteMetadata rule)
     {
-        var caller = http.Features.Get<WebhookCaller>()?.Caller ?? authenticate(http) ?? throw Unauthenticated(http, rule);
-        caller = caller with { Address = AddressOf(http) };
+        var caller = http.Features.Get<WebhookCaller>()?.Caller ?? authenticate(http) ?? throw CreateUnauthenticatedError(http, rule);
+        caller = caller with { Address = GetClientAddress(http) };
 
         // Set before the check, so that a denied request can be attributed to its caller.
         http.Features.Set(caller);
         if (rule.Access == AccessLevel.Node || caller.Access == AccessLevel.Node)
             return JoinNode(http, rule, caller);
-        if (caller.IsBrowser && MayChange(http, rule) && !IsOwnPage(http.Request))
-            throw ApiProblemFactory.Forbidden("This request was sent by a page of another website, which cannot use your login to Gantry. Use an API token instead.");
+        if (caller.IsBrowser && IsMutating(http, rule) && !IsOwnPage(http.Request))
+            throw ApiProblemFactory.CreateForbidden("This request was sent by a page of another website, which cannot use your login to Gantry. Use an API token instead.");
         return caller.Access >= rule.Access ? caller : AdmitToStacks(http, rule, caller);
     }
 
-    private ApiProblemException Unauthenticated(HttpContext http, RouteMetadata rule)
+    private ApiProblemException CreateUnauthenticatedError(HttpContext http, RouteMetadata rule)
     {
         if (credentials.FirstUserCode is not null)
             http.Response.Headers[LoginRequest.FirstUserHeader] = "required";
-        return ApiProblemFactory.Unauthorized(rule.Access == AccessLevel.Node
+        return ApiProblemFactory.CreateUnauthorized(rule.Access == AccessLevel.Node
             ? "Only nodes can use this path. Connect with the certificate that the node received when it joined."
             : "Authentication required: send a valid token as 'Authorization: Bearer TOKEN'.");
     }
 
-    private static bool MayChange(HttpContext http, RouteMetadata rule) =>
+    private static bool IsMutating(HttpContext http, RouteMetadata rule) =>
         rule.Access > AccessLevel.Read || http.Request.Method != HttpMethods.Get || http.WebSockets.IsWebSocketRequest;
 
     private Caller AdmitToStacks(HttpContext http, RouteMetadata rule, Caller caller)
     {
-        var stack = caller.Stacks.Count > 0 ? StackOf(http, rule, caller) : null;
+        var stack = caller.Stacks.Count > 0 ? FindStack(http, rule, caller) : null;
         if (stack is null && rule.ForStacks != StackScopedRoleAccess.None && caller.Stacks.Values.Any(a => a >= rule.Access))
             return caller;
-        return stack is null ? throw TooLittle(caller, rule) : AdmitTo(stack, http, rule, caller);
+        return stack is null ? throw CreateForbiddenError(caller, rule) : AdmitTo(stack, http, rule, caller);
     }
 
     private static Caller AdmitTo(string stack, HttpContext http, RouteMetadata rule, Caller caller)
     {
-        if (caller.In(stack) is var access && access >= rule.Access)
+        if (caller.GetAccessLevel(stack) is var access && access >= rule.Access)
             return caller with { Access = access, Stack = stack, Stacks = ReadOnlyDictionary<string, AccessLevel>.Empty };
 
         // Do not reveal the names of objects that the caller may not see.
         throw access >= AccessLevel.Read
-            ? ApiProblemFactory.Forbidden($"{caller.Name} has permission to {Words(access)} in stack {stack}, but this request requires permission to {Words(rule.Access)}.")
-            : NotSeen(http, caller);
+            ? ApiProblemFactory.CreateForbidden($"{caller.Name} has permission to {DescribeAccess(access)} in stack {stack}, but this request requires permission to {DescribeAccess(rule.Access)}.")
+            : CreateNotFoundError(http, caller);
     }
 
-    private static ApiProblemException NotSeen(HttpContext http, Caller caller) =>
-        ApiProblemFactory.NotFound($"'{http.Request.Path}' not found, or {caller.Name} has no access to it.");
+    private static ApiProblemException CreateNotFoundError(HttpContext http, Caller caller) =>
+        ApiProblemFactory.CreateNotFound($"'{http.Request.Path}' not found, or {caller.Name} has no access to it.");
 
-    private static ApiProblemException TooLittle(Caller caller, RouteMetadata rule) => ApiProblemFactory.Forbidden(caller.Access > AccessLevel.Self
-        ? $"{caller.Name} has permission to {Words(caller.Access)}, but this request requires permission to {Words(rule.Access)}."
-        : $"{caller.Name} has {(caller.Stacks.Count == 0 ? "no role" : $"roles in {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))} only")}, but this request requires permission to {Words(rule.Access)} in the whole cluster.");
+    private static ApiProblemException CreateForbiddenError(Caller caller, RouteMetadata rule) => ApiProblemFactory.CreateForbidden(caller.Access > AccessLevel.Self
+        ? $"{caller.Name} has permission to {DescribeAccess(caller.Access)}, but this request requires permission to {DescribeAccess(rule.Access)}."
+        : $"{caller.Name} has {(caller.Stacks.Count == 0 ? "no role" : $"roles in {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))} only")}, but this request requires permission to {DescribeAccess(rule.Access)} in the whole cluster.");
 
     /// <summary>
     /// Finds the stack that a request is about. What its path names is replaced by the ID: a handler that looked up the name
@@ -133,16 +133,16 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     /// </summary>
     /// <returns>Null if it is about more than one stack.</returns>
     /// <exception cref="ApiProblemException">There is nothing of that name that the caller may see.</exception>
-    private string? StackOf(HttpContext http, RouteMetadata rule, Caller caller)
+    private string? FindStack(HttpContext http, RouteMetadata rule, Caller caller)
     {
         var values = http.Request.RouteValues;
         if (http.Request.Path.StartsWithSegments("/v1/stacks") && values.ContainsKey("name"))
-            return http.RouteText("name");
+            return http.GetRouteText("name");
         if (Array.Find(Items, i => values.ContainsKey(i.Name)) is not { Name: { } name, Find: { } find })
             return rule.Query.Any(q => q.Name == "stack") && http.Request.Query["stack"].ToString() is { Length: > 0 } asked ? asked : null;
-        var (id, stack) = find(store.Current, http.RouteText(name), caller);
+        var (id, stack) = find(store.Current, http.GetRouteText(name), caller);
         values[name] = id;
-        return stack ?? throw NotSeen(http, caller);
+        return stack ?? throw CreateNotFoundError(http, caller);
     }
 
     // Browsers send cookies with cross-origin requests too, but always identify the origin.
@@ -154,46 +154,46 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     private Caller JoinNode(HttpContext http, RouteMetadata rule, Caller caller)
     {
         if (caller.Node is not { } node)
-            throw ApiProblemFactory.Forbidden($"{caller.Name} is not a node: only nodes can use the worker API.");
-        var asked = rule.Access == AccessLevel.Node ? $"the worker API of node {http.RouteText("node")}" : $"{http.Request.Method} {http.Request.Path}";
-        if (rule.Access == AccessLevel.Node && http.RouteText("node") == node.ToString())
+            throw ApiProblemFactory.CreateForbidden($"{caller.Name} is not a node: only nodes can use the worker API.");
+        var asked = rule.Access == AccessLevel.Node ? $"the worker API of node {http.GetRouteText("node")}" : $"{http.Request.Method} {http.Request.Path}";
+        if (rule.Access == AccessLevel.Node && http.GetRouteText("node") == node.ToString())
             return caller;
         refused(node, rule.Access == AccessLevel.Node ? "another's link" : "control API", $"It requested {asked}.");
-        throw ApiProblemFactory.Forbidden($"The certificate of a node only gives access to the worker API of that node, but node {node} requested {asked}. This was recorded as an event.");
+        throw ApiProblemFactory.CreateForbidden($"The certificate of a node only gives access to the worker API of that node, but node {node} requested {asked}. This was recorded as an event.");
     }
 
     // A proxy in front may have used the other length, and what follows would then be a request that it never saw.
     // Kestrel keeps the Content-Length of a chunked request under another name.
-    private static void RefuseTwoLengths(HttpContext http)
+    private static void RejectAmbiguousLength(HttpContext http)
     {
         if (http.Request.Headers.TransferEncoding.Count == 0 || !http.Request.Headers.ContainsKey("X-Content-Length"))
             return;
         http.Response.Headers.Connection = "close";
-        throw ApiProblemFactory.InvalidRequest("The request has both Content-Length and Transfer-Encoding. Send only one of them.");
+        throw ApiProblemFactory.CreateInvalidRequest("The request has both Content-Length and Transfer-Encoding. Send only one of them.");
     }
 
     // If a misspelt dryRun were ignored, the change would really be made.
-    private static void RefuseUnknown(HttpRequest request, RouteMetadata rule)
+    private static void RejectUnknownParameters(HttpRequest request, RouteMetadata rule)
     {
         foreach (var name in request.Query.Keys)
         {
             if (rule.Query.Any(known => string.Equals(known.Name, name, StringComparison.OrdinalIgnoreCase)))
                 continue;
             var known = rule.Query.Count > 0 ? $"Parameters: {string.Join(", ", rule.Query.Select(q => q.Name))}." : "This path has no query parameters.";
-            throw ApiProblemFactory.InvalidRequest($"Unknown query parameter '{name}' for {request.Method} {request.Path}. {known}");
+            throw ApiProblemFactory.CreateInvalidRequest($"Unknown query parameter '{name}' for {request.Method} {request.Path}. {known}");
         }
     }
 
     // If a precondition were ignored, the change would be made although the client did not want it.
-    private static void RefuseUnreadCondition(HttpRequest request, RouteMetadata rule)
+    private static void RejectUnsupportedPrecondition(HttpRequest request, RouteMetadata rule)
     {
         if (rule.Access > AccessLevel.Read && request.Headers.IfNoneMatch.Count > 0 && !rule.Headers.Any(h => h.Name == "If-None-Match"))
-            throw ApiProblemFactory.InvalidRequest($"{request.Method} {request.Path} does not support If-None-Match, because it does not create anything. Remove the header, or send If-Match with an ETag.");
+            throw ApiProblemFactory.CreateInvalidRequest($"{request.Method} {request.Path} does not support If-None-Match, because it does not create anything. Remove the header, or send If-Match with an ETag.");
     }
 
     private static bool IsTokenName(string name) => TokenNames.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private static string Words(AccessLevel access) => access switch
+    private static string DescribeAccess(AccessLevel access) => access switch
     {
         AccessLevel.Public => "read public information",
         AccessLevel.Self => "do nothing",

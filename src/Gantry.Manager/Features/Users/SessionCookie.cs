@@ -9,8 +9,8 @@ internal static class SessionCookie
     public const string Name = "__Host-gantry";
 
     /// <returns>Null if the request has none, or one that is no session's.</returns>
-    public static EncodedCredential? Of(HttpRequest request) =>
+    public static EncodedCredential? Read(HttpRequest request) =>
         EncodedCredential.TryParse(request.Cookies[Name] ?? "", out var session) && session.Kind == CredentialKind.Session ? session : null;
 
-    public static CookieOptions Options(DateTimeOffset expires) => new() { HttpOnly = true, Secure = true, SameSite = SameSiteMode.Strict, Path = "/", Expires = expires };
+    public static CookieOptions CreateOptions(DateTimeOffset expires) => new() { HttpOnly = true, Secure = true, SameSite = SameSiteMode.Strict, Path = "/", Expires = expires };
 }

@@ -8,17 +8,17 @@ namespace Gantry.Manager.Features.Users;
 internal static class UserAccessResolver
 {
     /// <returns>Null if the user was removed or the credential has expired.</returns>
-    public static Caller? Of(Snapshot state, Credential credential, DateTimeOffset now)
+    public static Caller? Resolve(Snapshot state, Credential credential, DateTimeOffset now)
     {
         if (credential.ExpiresAt <= now || state.FindUser(credential.User) is not { } user)
             return null;
         var groups = user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().ToList();
-        var own = Of(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with { AllowRules = [.. user.AllowRules, .. groups.SelectMany(g => g.AllowRules)] };
-        var limited = credential.Roles.Count == 0 ? own : Least(own, Of(user.Name, credential.Roles));
+        var own = Resolve(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with { AllowRules = [.. user.AllowRules, .. groups.SelectMany(g => g.AllowRules)] };
+        var limited = credential.Roles.Count == 0 ? own : Intersect(own, Resolve(user.Name, credential.Roles));
         return limited with { Credential = credential.Id, IsLimited = credential.Roles.Count > 0, IsBrowser = credential.Kind == CredentialKind.Session };
     }
 
-    public static AccessLevel AccessOf(Role role) => role switch
+    public static AccessLevel ToAccessLevel(Role role) => role switch
     {
         Role.Viewer => AccessLevel.Read,
         Role.Deployer => AccessLevel.Write,
@@ -27,19 +27,19 @@ internal static class UserAccessResolver
         Role.Unrecognized or _ => AccessLevel.Self,
     };
 
-    private static Caller Of(string name, IEnumerable<RoleGrant> roles)
+    private static Caller Resolve(string name, IEnumerable<RoleGrant> roles)
     {
-        var grants = roles.ToLookup(r => r.Stack, r => AccessOf(r.Role));
+        var grants = roles.ToLookup(r => r.Stack, r => ToAccessLevel(r.Role));
         return new Caller(name, grants[null].DefaultIfEmpty(AccessLevel.Self).Max())
         {
             Stacks = grants.Where(g => g.Key is not null).ToDictionary(g => g.Key!, g => g.Max(), StringComparer.Ordinal),
         };
     }
 
-    private static Caller Least(Caller one, Caller other) => one with
+    private static Caller Intersect(Caller one, Caller other) => one with
     {
         Access = Min(one.Access, other.Access),
-        Stacks = one.Stacks.Keys.Union(other.Stacks.Keys).ToDictionary(s => s, s => Min(one.In(s), other.In(s)), StringComparer.Ordinal),
+        Stacks = one.Stacks.Keys.Union(other.Stacks.Keys).ToDictionary(s => s, s => Min(one.GetAccessLevel(s), other.GetAccessLevel(s)), StringComparer.Ordinal),
     };
 
     private static AccessLevel Min(AccessLevel one, AccessLevel other) => one < other ? one : other;

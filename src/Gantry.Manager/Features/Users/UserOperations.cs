@@ -37,7 +37,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     {
         if (request.Password is { Length: < PasswordHasher.ShortestPassword })
             return new ObjectChangeOutcome<User>.Rejected($"The password is too short: use at least {PasswordHasher.ShortestPassword} characters.");
-        var hash = request.Password is { } password ? await Task.Run(() => PasswordHasher.Of(password), ct) : null;
+        var hash = request.Password is { } password ? await Task.Run(() => PasswordHasher.Hash(password), ct) : null;
         return await store.UpdateAsync(tx => check(tx.State) ?? Store(tx, name, request, hash, actor), dryRun, ct);
     }
 
@@ -46,22 +46,22 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         var (state, now) = (tx.State, time.GetUtcNow());
         if (state.FindUser(name) is not { } known)
         {
-            if (!NamePattern().IsMatch(name) || Reserved.Contains(name))
+            if (!NameRegex().IsMatch(name) || Reserved.Contains(name))
                 return new ObjectChangeOutcome<User>.Rejected($"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ -, and none of the reserved names {string.Join(", ", Reserved)}.");
             known = new User(name, [], now);
         }
 
-        var next = Changed(known, request, hash);
+        var next = ApplyRequest(known, request, hash);
         if (FindProblem(state, known, next, request, actor) is { } problem)
             return new ObjectChangeOutcome<User>.Rejected(problem);
         tx.Put(next);
 
         // Sessions may have been opened with the old password, and an open page still offers the actions of the old
         // roles.
-        if ((hash is not null && known.PasswordHash is not null) || Differ(known.Roles, next.Roles) || Differ(known.Groups, next.Groups))
+        if ((hash is not null && known.PasswordHash is not null) || AreDifferent(known.Roles, next.Roles) || AreDifferent(known.Groups, next.Groups))
             EndSessions(tx, name);
         var isNew = state.FindUser(name) is null;
-        tx.AddEvent(new ClusterEvent(now, isNew ? EventType.UserCreated : EventType.UserUpdated, $"{actor} {(isNew ? "created" : "changed")} user {name}: {RolesText(next)}{RulesText(next.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(new ClusterEvent(now, isNew ? EventType.UserCreated : EventType.UserUpdated, $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
         return new ObjectChangeOutcome<User>.Succeeded(next);
     }
 
@@ -91,10 +91,10 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                 var group = new UserGroup(name, request.Roles, tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow()) { AllowRules = [.. request.AllowRules?.Distinct() ?? []] };
                 if (FindProblem(tx.State, group, actor) is { } problem)
                     return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
-                if (tx.State.FindUserGroup(name) is { } before && Differ(before.Roles, group.Roles))
+                if (tx.State.FindUserGroup(name) is { } before && AreDifferent(before.Roles, group.Roles))
                     tx.State.Users.Where(u => u.Groups.Contains(name)).ToList().ForEach(member => EndSessions(tx, member.Name));
                 tx.Put(group);
-                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.GroupUpdated, $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{RulesText(group.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
+                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.GroupUpdated, $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
                 return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
             },
             dryRun,
@@ -116,15 +116,15 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             ct);
 
     private static string? FindProblem(Snapshot state, User before, User after, PutUserRequest request, Actor actor) =>
-        RuleProblem(before, request)
-        ?? Problem(state, after)
+        ValidateRules(before, request)
+        ?? ValidateGrants(state, after)
         ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
 
     private static string? FindProblem(Snapshot state, UserGroup group, Actor actor) =>
-        !NamePattern().IsMatch(group.Name) ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ -."
+        !NameRegex().IsMatch(group.Name) ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ -."
         : group.Roles.Count == 0 ? $"Group '{group.Name}' needs at least one role. Set it with --role."
-        : Problem(group.Roles)
-            ?? RuleProblem(group.AllowRules)
+        : ValidateGrants(group.Roles)
+            ?? ValidateRules(group.AllowRules)
             ?? FindLockout(state, state.Users, state.UserGroups.Where(other => other.Name != group.Name).Append(group), actor);
 
     // Callers on the server's socket or with its admin token remain administrators, whatever happens to the users.
@@ -136,7 +136,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private static bool HasAdmin(IEnumerable<User> users, IEnumerable<UserGroup> groups) => users.Any(user =>
         user.Roles.Contains(Admin) || groups.Any(group => user.Groups.Contains(group.Name) && group.Roles.Contains(Admin)));
 
-    private static bool Differ<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) => !before.All(after.Contains) || !after.All(before.Contains);
+    private static bool AreDifferent<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) => !before.All(after.Contains) || !after.All(before.Contains);
 
     private static void EndSessions(Transaction tx, string user) => Revoke(tx, user, c => c.Kind == CredentialKind.Session);
 
@@ -146,7 +146,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             tx.Remove(credential);
     }
 
-    private static User Changed(User user, PutUserRequest request, string? hash) => user with
+    private static User ApplyRequest(User user, PutUserRequest request, string? hash) => user with
     {
         Roles = request.Roles ?? user.Roles,
         Groups = request.Groups ?? user.Groups,
@@ -155,26 +155,26 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     };
 
     // A rule that was misspelt when it was removed would stay in force unnoticed.
-    private static string? RuleProblem(User user, PutUserRequest request) => request.AllowRemove?.Except(user.AllowRules).ToList() is [var missing, ..]
+    private static string? ValidateRules(User user, PutUserRequest request) => request.AllowRemove?.Except(user.AllowRules).ToList() is [var missing, ..]
         ? $"User '{user.Name}' has no rule '{missing}'. Show their rules with 'gantry user inspect {user.Name}', and those of groups with 'gantry group ls'."
-        : RuleProblem(request.AllowAdd);
+        : ValidateRules(request.AllowAdd);
 
-    private static string? RuleProblem(IReadOnlyList<string>? rules) => rules?.Select(r => Privilege.ProblemOf(r ?? "")).FirstOrDefault(p => p is not null);
+    private static string? ValidateRules(IReadOnlyList<string>? rules) => rules?.Select(r => Privilege.ValidateRule(r ?? "")).FirstOrDefault(p => p is not null);
 
-    private static string RulesText(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
+    private static string FormatRules(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
 
-    private static string RolesText(User user) => string.Join(", ", user.Roles.Select(r => $"{r}").Concat(user.Groups.Select(g => $"group {g}")));
+    private static string FormatRoles(User user) => string.Join(", ", user.Roles.Select(r => $"{r}").Concat(user.Groups.Select(g => $"group {g}")));
 
-    private static string? Problem(Snapshot state, User user) =>
+    private static string? ValidateGrants(Snapshot state, User user) =>
         user.Groups.FirstOrDefault(g => state.FindUserGroup(g) is null) is { } missing ? $"Group '{missing}' not found. List groups with 'gantry group ls'."
         : user.Roles.Count == 0 && user.Groups.Count == 0 ? $"User '{user.Name}' needs at least one role or group. Set --role or --group."
-        : Problem(user.Roles);
+        : ValidateGrants(user.Roles);
 
-    private static string? Problem(IReadOnlyList<RoleGrant> roles) =>
+    private static string? ValidateGrants(IReadOnlyList<RoleGrant> roles) =>
         roles.FirstOrDefault(r => !RoleGrant.TryParse($"{r}", out _)) is { } wrong
             ? $"'{wrong}' is not a role: use viewer, deployer, operator or admin, and ROLE:STACK for a single stack."
             : null;
 
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._@-]{0,62}\z")]
-    private static partial Regex NamePattern();
+    private static partial Regex NameRegex();
 }

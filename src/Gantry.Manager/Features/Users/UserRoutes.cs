@@ -16,71 +16,71 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List(AccessLevel.Admin, "/v1/users", "Returns users, with their roles.", _ => Users(), []);
-        routes.One(AccessLevel.Admin, "/v1/users/{user}", "Returns a user.", (http, state) => (Find(state, http.RouteText("user")), null), ApiJsonContext.Default.UserItem);
-        routes.Answer(
+        routes.List(AccessLevel.Admin, "/v1/users", "Returns users, with their roles.", _ => CreateUserList(), []);
+        routes.MapItem(AccessLevel.Admin, "/v1/users/{user}", "Returns a user.", (http, state) => (Find(state, http.GetRouteText("user")), null), ApiJsonContext.Default.UserItem);
+        routes.MapMutation(
             HttpMethods.Put,
             "/v1/users/{user}",
             new RouteMetadata(AccessLevel.Admin, "Creates a user, or changes the roles, groups, allow rules or password of an existing one. With If-Match: *, it must exist.") { Headers = ApiRouteTable.CreationHeaders, Request = typeof(PutUserRequest), Response = typeof(UserItem) },
-            request => ChangeAsync(request, "A user", () => userOperations.StoreAsync(Name(request, "user"), request.Read<PutUserRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.Of, ApiJsonContext.Default.UserItem));
-        routes.Answer(
+            request => ChangeAsync(request, "A user", () => userOperations.StoreAsync(GetName(request, "user"), request.Read<PutUserRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.ToItem, ApiJsonContext.Default.UserItem));
+        routes.MapMutation(
             HttpMethods.Delete,
             "/v1/users/{user}",
             new RouteMetadata(AccessLevel.Admin, "Removes a user and all their sessions, tokens and keys.") { Response = typeof(UserItem) },
-            request => ChangeAsync(request, "A user", () => userOperations.RemoveAsync(Name(request, "user"), request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.Of, ApiJsonContext.Default.UserItem));
+            request => ChangeAsync(request, "A user", () => userOperations.RemoveAsync(GetName(request, "user"), request.Actor, request.IsDryRun, request.Aborted), UserItemMapper.ToItem, ApiJsonContext.Default.UserItem));
         routes.Read(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
             "/v1/roles",
             "Returns all roles, with their permissions and users.",
-            (http, _) => Task.FromResult(new ListResponse<UserRoleItem>(Roles(http), api.Store.Current.Revision.ToString())),
+            (http, _) => Task.FromResult(new ListResponse<UserRoleItem>(ListRoles(http), api.Store.Current.Revision.ToString())),
             ApiJsonContext.Default.ListResponseUserRoleItem);
-        routes.One(
+        routes.MapItem(
             AccessLevel.Admin,
             "/v1/roles/{role}",
             "Returns a role.",
-            (http, _) => (Roles(http).FirstOrDefault(r => RoleGrant.NameOf(r.Name) == http.RouteText("role")) ?? throw ApiProblemFactory.NotFound($"Role '{http.RouteText("role")}' not found. List roles with 'gantry role ls'."), null),
+            (http, _) => (ListRoles(http).FirstOrDefault(r => RoleGrant.FormatRole(r.Name) == http.GetRouteText("role")) ?? throw ApiProblemFactory.CreateNotFound($"Role '{http.GetRouteText("role")}' not found. List roles with 'gantry role ls'."), null),
             ApiJsonContext.Default.UserRoleItem);
-        routes.List(AccessLevel.Admin, "/v1/groups", "Returns user groups, and the roles that they give their members.", _ => Groups(), []);
-        routes.Answer(
+        routes.List(AccessLevel.Admin, "/v1/groups", "Returns user groups, and the roles that they give their members.", _ => CreateGroupList(), []);
+        routes.MapMutation(
             HttpMethods.Put,
             "/v1/groups/{group}",
             new RouteMetadata(AccessLevel.Admin, "Creates a group, or changes its roles and allow rules. With If-Match: *, it must exist.") { Headers = ApiRouteTable.CreationHeaders, Request = typeof(PutUserGroupRequest), Response = typeof(UserGroupItem) },
-            request => ChangeAsync(request, "A group", () => userOperations.StoreGroupAsync(Name(request, "group"), request.Read<PutUserGroupRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.Of(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
-        routes.Answer(
+            request => ChangeAsync(request, "A group", () => userOperations.StoreGroupAsync(GetName(request, "group"), request.Read<PutUserGroupRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.ToItem(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
+        routes.MapMutation(
             HttpMethods.Delete,
             "/v1/groups/{group}",
             new RouteMetadata(AccessLevel.Admin, "Removes a user group. Fails if it still has users.") { Response = typeof(UserGroupItem) },
-            request => ChangeAsync(request, "A group", () => userOperations.RemoveGroupAsync(Name(request, "group"), request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.Of(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
+            request => ChangeAsync(request, "A group", () => userOperations.RemoveGroupAsync(GetName(request, "group"), request.Actor, request.IsDryRun, request.Aborted), g => UserItemMapper.ToItem(api.Store.Current, g), ApiJsonContext.Default.UserGroupItem));
     }
 
-    private IReadOnlyList<UserRoleItem> Roles(HttpContext http) =>
-        UserRoleItemMapper.Of(api.Store.Current, http.RequestServices.GetRequiredService<EndpointDataSource>().Endpoints);
+    private IReadOnlyList<UserRoleItem> ListRoles(HttpContext http) =>
+        UserRoleItemMapper.ToItems(api.Store.Current, http.RequestServices.GetRequiredService<EndpointDataSource>().Endpoints);
 
-    private static string Name(MutatingApiRequest request, string value) => request.Http.RouteText(value);
+    private static string GetName(MutatingApiRequest request, string value) => request.Http.GetRouteText(value);
 
     private static UserItem Find(Snapshot state, string name) =>
-        state.FindUser(name) is { } user ? UserItemMapper.Of(user) : throw ApiProblemFactory.NotFound($"User '{name}' not found. List users with 'gantry user ls'.");
+        state.FindUser(name) is { } user ? UserItemMapper.ToItem(user) : throw ApiProblemFactory.CreateNotFound($"User '{name}' not found. List users with 'gantry user ls'.");
 
     private static async Task<ApiResponse> ChangeAsync<T, TItem>(
         MutatingApiRequest request, string thing, Func<ValueTask<ObjectChangeOutcome<T>>> change, Func<T, TItem> view, JsonTypeInfo<TItem> type)
     {
-        request.RefuseCondition(thing);
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(view(ChangeResponseMapper.Done(await change())), type));
+        request.RejectPrecondition(thing);
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(view(ChangeResponseMapper.GetResultOrThrow(await change())), type));
     }
 
-    private static WatchableList<UserItem> Users() => new(
-        state => state.Users.Select(UserItemMapper.Of),
+    private static WatchableList<UserItem> CreateUserList() => new(
+        state => state.Users.Select(UserItemMapper.ToItem),
         item => item.Name,
-        (state, name) => state.FindUser(name) is { } user ? UserItemMapper.Of(user) : null,
+        (state, name) => state.FindUser(name) is { } user ? UserItemMapper.ToItem(user) : null,
         (_, change) => change is ObjectChange.Of<User> { Latest: var user } ? [user.Name] : [],
         ApiJsonContext.Default.ListResponseUserItem,
         ApiJsonContext.Default.WatchEventUserItem);
 
-    private static WatchableList<UserGroupItem> Groups() => new(
-        state => state.UserGroups.Select(g => UserItemMapper.Of(state, g)),
+    private static WatchableList<UserGroupItem> CreateGroupList() => new(
+        state => state.UserGroups.Select(g => UserItemMapper.ToItem(state, g)),
         item => item.Name,
-        (state, name) => state.FindUserGroup(name) is { } group ? UserItemMapper.Of(state, group) : null,
+        (state, name) => state.FindUserGroup(name) is { } group ? UserItemMapper.ToItem(state, group) : null,
         (state, change) => change switch
         {
             ObjectChange.Of<UserGroup> { Latest: var group } => [group.Name],

@@ -33,7 +33,7 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
         var signature = http.Request.Headers[Header].ToString();
         var body = await ReadAsync(http);
         if (!RandomId.TryParse(key, out var id) || !signature.StartsWith(Algorithm, StringComparison.Ordinal) || credentials.Authenticate(new CredentialId(id), signature[Algorithm.Length..], body) is not { } caller)
-            throw ApiProblemFactory.Unauthorized($"The signature of this webhook does not match access key '{key}'. Set the secret of the webhook to the complete text that 'gantry key create' printed. {Header} must contain the HMAC-SHA-256 of the body.");
+            throw ApiProblemFactory.CreateUnauthorized($"The signature of this webhook does not match access key '{key}'. Set the secret of the webhook to the complete text that 'gantry key create' printed. {Header} must contain the HMAC-SHA-256 of the body.");
         http.Features.Set(new WebhookCaller(caller));
 
         // Senders repeat a delivery whose answer they did not get. It counts once.

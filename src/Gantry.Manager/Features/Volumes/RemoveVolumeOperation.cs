@@ -17,7 +17,7 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
     public async Task<ObjectChangeOutcome<IReadOnlyList<string>>> RunAsync(string volume, IReadOnlyList<Node> nodes, Caller caller, bool dryRun, CancellationToken ct)
     {
         var (actor, isOperator) = (caller.Actor, caller.Access >= AccessLevel.Operate);
-        if (InUse(store.Current, volume, nodes) is { } used)
+        if (CheckNotInUse(store.Current, volume, nodes) is { } used)
             return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(used);
         foreach (var node in dryRun ? [] : nodes)
         {
@@ -33,7 +33,7 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
         return new ObjectChangeOutcome<IReadOnlyList<string>>.Succeeded([.. nodes.Select(n => n.Name)]);
     }
 
-    private static string? InUse(Snapshot state, string volume, IReadOnlyList<Node> nodes)
+    private static string? CheckNotInUse(Snapshot state, string volume, IReadOnlyList<Node> nodes)
     {
         var known = state.FindVolume(volume);
         if (known?.Move is { IsActive: true })

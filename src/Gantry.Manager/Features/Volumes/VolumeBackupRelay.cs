@@ -13,15 +13,15 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
 {
     public async Task BackUpAsync(HttpContext http, CancellationToken ct)
     {
-        var volume = http.RouteText("volume");
-        ApiProblemFactory.ThrowIf(http.Caller.RefuseUse(StackHostPrivilegeDetector.OfVolume(api.Store.Current, volume)));
-        var (node, isPaused) = (VolumeLocator.ToRead(api.Store.Current, volume, http.QueryText("node")), http.QueryFlag("pause"));
+        var volume = http.GetRouteText("volume");
+        ApiProblemFactory.ThrowIf(http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume)));
+        var (node, isPaused) = (VolumeLocator.ToRead(api.Store.Current, volume, http.GetQueryText("node")), http.GetQueryFlag("pause"));
         await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume) { Volume = volume, IsPaused = isPaused, MustBePlain = MustBePlain(http, volume) }, ct);
         var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
         if (receipt.Problem is { } problem)
-            throw ApiProblemFactory.Refused($"Node {node.Name} cannot read volume {volume}: {problem}");
+            throw ApiProblemFactory.CreateRefused($"Node {node.Name} cannot read volume {volume}: {problem}");
         if (isPaused && !receipt.IsPaused)
-            throw ApiProblemFactory.Refused($"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause.");
+            throw ApiProblemFactory.CreateRefused($"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause.");
         http.Response.ContentType = "application/x-tar";
         try
         {
@@ -36,19 +36,19 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
 
     public async Task RestoreAsync(HttpContext http, CancellationToken ct)
     {
-        var (volume, isForced, state) = (http.RouteText("volume"), http.QueryFlag("force"), api.Store.Current);
-        ApiProblemFactory.ThrowIf(http.Caller.RefuseUse(StackHostPrivilegeDetector.OfVolume(state, volume).Concat(StackHostPrivilegeDetector.OfVolumeUsers(state, volume))));
+        var (volume, isForced, state) = (http.GetRouteText("volume"), http.GetQueryFlag("force"), api.Store.Current);
+        ApiProblemFactory.ThrowIf(http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(state, volume).Concat(StackHostPrivilegeDetector.InspectVolumeUsers(state, volume))));
         if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(VolumeOperationResult.Protocol))
-            throw ApiProblemFactory.InvalidRequest($"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'.");
-        var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.QueryText("node"));
+            throw ApiProblemFactory.CreateInvalidRequest($"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'.");
+        var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.GetQueryText("node"));
         if (VolumeLocator.FindRestoreObstacle(api.Store.Current, volume, node, isForced) is { } used)
-            throw ApiProblemFactory.Refused(used);
+            throw ApiProblemFactory.CreateRefused(used);
         var spec = VolumeLocator.GetSpecToRestore(api.Store.Current, volume, node);
         await using var worker = await api.Streams.OpenAsync(
             node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume) { Volume = volume, VolumeSpec = spec, IsForced = isForced, MustBePlain = MustBePlain(http, volume) }, ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(VolumeOperationResult.Protocol);
         await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
-        await ClientUploadRelay.PassAsync(client, worker, async clientLeft =>
+        await ClientUploadRelay.RelayAsync(client, worker, async clientLeft =>
         {
             var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
             if (receipt.Problem is null)
@@ -59,7 +59,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
     }
 
     // The node may have a volume of this name that it has not reported yet.
-    private bool MustBePlain(HttpContext http, string volume) => http.Caller.Access < AccessLevel.Operate && !StackHostPrivilegeDetector.OfVolume(api.Store.Current, volume).Any();
+    private bool MustBePlain(HttpContext http, string volume) => http.Caller.Access < AccessLevel.Operate && !StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume).Any();
 
     private async Task RecordAsync(string volume, Node node, Actor actor, CancellationToken ct)
     {

@@ -31,7 +31,7 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
         {
             var state = copy.IsUsable ? "" : $" ({copy.Marker?.State.ToString().ToLowerInvariant()})";
             return measured.Find(m => m.Node == copy.Node.Name) is { ModifiedAt: { } at, Bytes: var bytes }
-                ? string.Create(CultureInfo.InvariantCulture, $"{copy.Node.Name}: {QuantityFormatter.Bytes(bytes)}, last changed {at:yyyy-MM-dd HH:mm:ss} UTC{state}")
+                ? string.Create(CultureInfo.InvariantCulture, $"{copy.Node.Name}: {QuantityFormatter.FormatBytes(bytes)}, last changed {at:yyyy-MM-dd HH:mm:ss} UTC{state}")
                 : $"{copy.Node.Name}: size and last change are unknown{state}";
         });
     }
@@ -72,7 +72,7 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
         if (switches.Count == 0)
             return [];
         var sizes = await InspectAsync([.. switches.Select(change => change.Source)], isMeasured: true, ct);
-        return [.. switches.Where(change => !change.Volumes.All(IsEmpty)).Select(change => change.DescribeRefusal())];
+        return [.. switches.Where(change => !change.Volumes.All(IsEmpty)).Select(change => change.DescribeRejection())];
 
         // A copy that could not be measured may have data.
         bool IsEmpty(string volume) => store.Current.FindCopies(volume)
@@ -83,12 +83,12 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
     {
         var started = time.GetTimestamp();
         while (store.Current is var state && !condition(state) && ReportTimeout - time.GetElapsedTime(started) is var left && left > TimeSpan.Zero)
-            await store.ChangedWithinAsync(state.Revision, left, time, ct);
+            await store.TryWaitForChangeAsync(state.Revision, left, time, ct);
     }
 
     private IEnumerable<(string Template, string Name, bool IsPerNode)> FindHomeless(StackSpec stack) =>
         from service in stack.Services
-        from name in service.Container.VolumeNames().Where(name => stack.Volumes.Any(v => v.Name == name && v.IsLocal))
+        from name in service.Container.GetVolumeNames().Where(name => stack.Volumes.Any(v => v.Name == name && v.IsLocal))
         where !service.Mode.IsGlobal || !VolumeNameTemplate.IsTemplate(name)
         from slot in Enumerable.Range(1, VolumeNameTemplate.IsTemplate(name) ? Math.Clamp(service.Replicas, 0, ServiceSpec.MaxReplicas) : 1)
         let volume = VolumeNameTemplate.Expand(name, slot, node: null)
@@ -102,7 +102,7 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
     }
 
     private async Task<List<VolumeDiskUsage>> InspectAsync(IReadOnlyList<string> names, bool isMeasured, CancellationToken ct) =>
-        [.. (await Task.WhenAll(WorkerStreamOpener.Reachable(store.Current).Select(node => InspectAsync(node, names, isMeasured, ct)))).SelectMany(found => found)];
+        [.. (await Task.WhenAll(WorkerStreamOpener.GetReachableNodes(store.Current).Select(node => InspectAsync(node, names, isMeasured, ct)))).SelectMany(found => found)];
 
     private async Task<IEnumerable<VolumeDiskUsage>> InspectAsync(Node node, IReadOnlyList<string> names, bool isMeasured, CancellationToken ct)
     {
@@ -113,7 +113,7 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
             await using var stream = await streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.InspectVolumes) { Volumes = names, IsMeasured = isMeasured }, either.Token);
             var found = await stream.ReadMessageAsync<IReadOnlyList<VolumeDiskUsage>>(either.Token);
             while (store.Current is var state && state.Find(node.Id) is { } stored && !HasReported(stored, names, found))
-                await store.ChangedAsync(state.Revision, either.Token);
+                await store.WaitForChangeAsync(state.Revision, either.Token);
             return found.Select(usage => usage with { Node = node.Name });
         }
         catch (Exception ex) when (ex is WorkerConnectionException or IOException or OperationCanceledException && !ct.IsCancellationRequested)

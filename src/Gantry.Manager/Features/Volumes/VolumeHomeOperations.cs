@@ -26,7 +26,7 @@ internal static class VolumeHomeOperations
         if ((volume.Move is { IsActive: true } active && active.To == to.Id) || (volume.Homes is [var only] && only.Node == to.Id))
             return null;
         return FindSource(state, volume, from) is { } source
-            ? Queue(context, new VolumeMovePlan(state, volume, source, context.Now), source, to)
+            ? EnqueueMove(context, new VolumeMovePlan(state, volume, source, context.Now), source, to)
             : DescribeMissingSource(state, volume);
     }
 
@@ -85,11 +85,11 @@ internal static class VolumeHomeOperations
         return null;
     }
 
-    private static string? Queue(ChangeContext context, VolumeMovePlan plan, Node source, Node target)
+    private static string? EnqueueMove(ChangeContext context, VolumeMovePlan plan, Node source, Node target)
     {
         if ((plan.FindProblem() ?? plan.FindProblem(target)) is { } problem)
             return problem;
-        var move = new VolumeMove(context.Ids.NextTask().ToString(), source.Id, target.Id, VolumeMovePhase.Queued, context.Now);
+        var move = new VolumeMove(context.Ids.CreateTaskId().ToString(), source.Id, target.Id, VolumeMovePhase.Queued, context.Now);
         foreach (var volume in plan.Volumes)
             context.Tx.Put(volume with { Move = move });
         RecordEvent(context, plan.Volumes[0], EventType.VolumeMoveStarted, target.Id, $"started to move {VolumeMoveTransitions.FormatNames(plan.Volumes)} from {source.Name} to {target.Name}");

@@ -14,24 +14,24 @@ internal sealed class VolumeHomeRoutes(ControlApiDependencies api, VolumeCopyIns
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.Answer(
+        routes.MapMutation(
             HttpMethods.Post,
             "/v1/volumes/{volume}/move",
             Describe("Starts to move the data of a volume to another node. The member move of the volume shows its progress and result.", typeof(VolumeMoveRequest)),
             request => ChangeAsync(request, request.Read<VolumeMoveRequest>, (context, name, body) =>
-                VolumeHomeOperations.Move(context, name, FindNode(context, body.From), context.Tx.State.NodeNamed(body.To))));
-        routes.Answer(
+                VolumeHomeOperations.Move(context, name, FindNode(context, body.From), context.Tx.State.ResolveNode(body.To))));
+        routes.MapMutation(
             HttpMethods.Delete,
             "/v1/volumes/{volume}/move",
             Describe("Cancels the move of a volume. Its data stays where it is.", request: null),
             request => ChangeAsync(request, () => new EmptyRequestBody(), (context, name, _) => VolumeHomeOperations.CancelMove(context, name)));
-        routes.Answer(
+        routes.MapMutation(
             HttpMethods.Post,
             "/v1/volumes/{volume}/use",
             Describe("Makes the copy of a volume on one node the current one. The previous one is kept as a stale copy.", typeof(VolumeUseRequest)),
             request => ChangeAsync(request, request.Read<VolumeUseRequest>, (context, name, body) =>
-                VolumeHomeOperations.Use(context, name, context.Tx.State.NodeNamed(body.Node), FindNode(context, body.From))));
-        routes.Answer(
+                VolumeHomeOperations.Use(context, name, context.Tx.State.ResolveNode(body.Node), FindNode(context, body.From))));
+        routes.MapMutation(
             HttpMethods.Post,
             "/v1/volumes/{volume}/reset",
             Describe("Gives up the lost data of a volume, so that its tasks start with an empty one. No copy is deleted.", typeof(VolumeResetRequest)),
@@ -40,24 +40,24 @@ internal sealed class VolumeHomeRoutes(ControlApiDependencies api, VolumeCopyIns
         routes.Read(
             "/v1/nodes/{node}/drain-plan",
             "Returns the volumes and tasks that cannot leave a node by themselves if it is drained.",
-            http => DrainPlanBuilder.Build(api.Store.Current, api.Store.Current.NodeNamed(http.RouteText("node")), api.Time.GetUtcNow()),
+            http => DrainPlanBuilder.Build(api.Store.Current, api.Store.Current.ResolveNode(http.GetRouteText("node")), api.Time.GetUtcNow()),
             ApiJsonContext.Default.DrainPlan);
     }
 
     private static RouteMetadata Describe(string summary, Type? request) => new(AccessLevel.Operate, summary) { Request = request, Response = typeof(VolumeItem) };
 
-    private static Node? FindNode(ChangeContext context, string? name) => name is null ? null : context.Tx.State.NodeNamed(name);
+    private static Node? FindNode(ChangeContext context, string? name) => name is null ? null : context.Tx.State.ResolveNode(name);
 
     private async Task<ApiResponse> ChangeAsync<TBody>(
         MutatingApiRequest request, Func<TBody> readBody, Func<ChangeContext, string, TBody, string?> change)
     {
-        request.RefuseCondition("A volume");
-        var (name, body) = (request.Http.RouteText("volume"), readBody());
+        request.RejectPrecondition("A volume");
+        var (name, body) = (request.Http.GetRouteText("volume"), readBody());
         if (body is not EmptyRequestBody)
             await volumeCopies.RefreshAsync([name], request.Aborted);
         if (VolumeItemMapper.Find(api.Store.Current, name) is null && api.Store.Current.FindCopies(name).Count == 0)
-            throw ApiProblemFactory.NotFound($"No volume '{name}' found. List volumes with 'gantry volume ls'.");
-        var item = ChangeResponseMapper.Done(await changeVolumeHome.RunAsync(
+            throw ApiProblemFactory.CreateNotFound($"No volume '{name}' found. List volumes with 'gantry volume ls'.");
+        var item = ChangeResponseMapper.GetResultOrThrow(await changeVolumeHome.RunAsync(
             context => change(context, name, body), state => VolumeItemMapper.Find(state, name) ?? new VolumeItem(name, null, "local", false, [], []), request.Actor, request.IsDryRun, request.Aborted));
 
         // Clients follow the restart in the list of tasks, and must not find it unchanged.

@@ -16,14 +16,14 @@ internal static class VolumeItemMapper
     {
         var users = GetUsers(state);
         var kept = state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Select(v => v.Name).Distinct().Where(name => state.FindVolume(name) is null).Order(StringComparer.Ordinal);
-        return state.Volumes.Where(v => !VolumeNameTemplate.IsTemplate(v.Name)).Select(v => ToItem(state, v, users)).Concat(kept.Select(name => FindKept(state, name)).OfType<VolumeItem>());
+        return state.Volumes.Where(v => !VolumeNameTemplate.IsTemplate(v.Name)).Select(v => ToItem(state, v, users)).Concat(kept.Select(name => FindRetained(state, name)).OfType<VolumeItem>());
     }
 
     /// <returns>Null if <see cref="GetAll"/> has no volume of this name.</returns>
     public static VolumeItem? Find(Snapshot state, string name) =>
         VolumeNameTemplate.IsTemplate(name) ? null
         : state.FindVolume(name) is { } volume ? ToItem(state, volume, GetUsers(state))
-        : FindKept(state, name);
+        : FindRetained(state, name);
 
     private static ILookup<string, string> GetUsers(Snapshot state) => (
         from service in state.Services
@@ -39,7 +39,7 @@ internal static class VolumeItemMapper
         var nodes = state.IsLocal(volume) ? volume.Homes.Select(home => home.Node) : volume.Nodes;
         return new VolumeItem(volume.Name, volume.Stack, volume.Spec.Driver, volume.Spec.External, GetNames(state, nodes), [.. users[volume.Name]])
         {
-            Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Of(state, volume.Spec)),
+            Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Detect(state, volume.Spec)),
             Kept = volume is { Stack: null, Spec.External: false } && !HasPrefixOfStack(state, volume.Name),
             StaleNodes = GetNames(state, volume.StaleNodes),
             Problem = VolumeProblem.Find(state, volume) is { } problem ? $"{problem.Reason} {problem.Fix}" : null,
@@ -49,7 +49,7 @@ internal static class VolumeItemMapper
     }
 
     // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes report.
-    private static VolumeItem? FindKept(Snapshot state, string name)
+    private static VolumeItem? FindRetained(Snapshot state, string name)
     {
         var made = state.Nodes.SelectMany(node => (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver, v.Stack))).ToList();
         var byStaleness = made.ToLookup(m => m.Node.FindMarker(name)?.State == VolumeCopyState.Stale, m => m.Node.Id);

@@ -26,7 +26,7 @@ internal static class VolumeLists
         ApiJsonContext.Default.ListResponseVolumeItem,
         ApiJsonContext.Default.WatchEventVolumeItem)
     {
-        PartFor = (_, item, caller) => caller.MaySee(item.Stack) ? item : null,
+        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
     };
 
     private static IEnumerable<string> GetMountedVolumes(Snapshot state, Service? service) => (service?.GetVolumes(service.Spec.Container) ?? [])

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Features.Volumes;
 internal static class VolumeLocator
 {
     /// <summary>The nodes that have a volume of this name, also one that no stack declares, by name.</summary>
-    public static IReadOnlyList<Node> Holders(Snapshot state, string volume)
+    public static IReadOnlyList<Node> FindHolders(Snapshot state, string volume)
     {
         var known = state.FindVolume(volume)?.Nodes ?? [];
         return
@@ -25,13 +25,13 @@ internal static class VolumeLocator
     /// <param name="asked">The node that the user gave, if any.</param>
     public static Node ToRead(Snapshot state, string volume, string? asked)
     {
-        var holders = Holders(state, volume);
+        var holders = FindHolders(state, volume);
         if (holders.Count == 0)
-            throw ApiProblemFactory.NotFound($"No node has a volume '{volume}'. List volumes with 'gantry volume ls'.");
+            throw ApiProblemFactory.CreateNotFound($"No node has a volume '{volume}'. List volumes with 'gantry volume ls'.");
         if (asked is null)
-            return Connected(Only(state, volume, holders), volume);
-        var node = state.NodeNamed(asked);
-        return holders.Contains(node) ? Connected(node, volume) : throw ApiProblemFactory.NotFound($"Node {node.Name} has no volume '{volume}'. It is on {Names(holders)}.");
+            return EnsureConnected(GetSingleHolder(state, volume, holders), volume);
+        var node = state.ResolveNode(asked);
+        return holders.Contains(node) ? EnsureConnected(node, volume) : throw ApiProblemFactory.CreateNotFound($"Node {node.Name} has no volume '{volume}'. It is on {FormatNames(holders)}.");
     }
 
     /// <inheritdoc cref="ToRead"/>
@@ -39,16 +39,16 @@ internal static class VolumeLocator
     public static Node ToWrite(Snapshot state, string volume, string? asked)
     {
         if (asked is not null)
-            return Connected(state.NodeNamed(asked), volume);
-        var holders = Holders(state, volume);
+            return EnsureConnected(state.ResolveNode(asked), volume);
+        var holders = FindHolders(state, volume);
         return holders.Count > 0
-            ? Connected(Only(state, volume, holders), volume)
-            : throw ApiProblemFactory.NotFound($"No node has a volume '{volume}'. Correct the name, or create it on a node with --node.");
+            ? EnsureConnected(GetSingleHolder(state, volume, holders), volume)
+            : throw ApiProblemFactory.CreateNotFound($"No node has a volume '{volume}'. Correct the name, or create it on a node with --node.");
     }
 
     /// <summary>All nodes that have the volume, or the given one. All must be reachable.</summary>
     public static IReadOnlyList<Node> ToRemove(Snapshot state, string volume, string? asked) =>
-        asked is not null ? [ToRead(state, volume, asked)] : [.. Holders(state, volume).Select(n => Connected(n, volume))];
+        asked is not null ? [ToRead(state, volume, asked)] : [.. FindHolders(state, volume).Select(n => EnsureConnected(n, volume))];
 
     /// <param name="isForced">The tasks of a local volume may be stopped for the restore.</param>
     /// <returns>Which services use the data that a restore would replace, and how to stop them; null if none does.</returns>
@@ -70,14 +70,14 @@ internal static class VolumeLocator
         if (state.FindVolume(name) is not { } volume)
             return new VolumeSpec(name);
         var isElsewhere = volume.Homes.Count > 0 && volume.FindHome(node.Id) is null && !state.FindUses(name).Exists(use => use.IsPerNode);
-        return (isElsewhere ? volume.MarkStale(node.Id) : volume).GetSpecFor(node.Id);
+        return (isElsewhere ? volume.MarkStale(node.Id) : volume).GetNodeSpec(node.Id);
     }
 
     /// <param name="node">Null: on any node.</param>
     private static List<Service> FindUsers(Snapshot state, string volume, Node? node) =>
     [
         .. from service in state.Services
-           where state.TasksOf(service.Id).Any(task => (node is null || task.NodeId == node.Id)
+           where state.GetTasks(service.Id).Any(task => (node is null || task.NodeId == node.Id)
                && task is { HasEnded: false, State: >= Model.Tasks.TaskState.Ready }
                && service.GetVolumes(service.Spec.Container).Any(name => VolumeNameTemplate.Expand(name, task.Slot, task.NodeId) == volume))
            orderby service.FullName
@@ -96,19 +96,19 @@ internal static class VolumeLocator
         return string.Join(" and ", commands);
     }
 
-    private static Node Only(Snapshot state, string volume, IReadOnlyList<Node> holders)
+    private static Node GetSingleHolder(Snapshot state, string volume, IReadOnlyList<Node> holders)
     {
         // A stale copy is only read or written if the user names its node.
         var known = state.FindVolume(volume);
         var current = holders.Where(n => known is { Homes.Count: > 0 } ? known.FindHome(n.Id) is not null : n.FindMarker(volume)?.State != VolumeCopyState.Stale).ToList();
         return current is [var only] ? only
-            : current.Count == 0 ? throw ApiProblemFactory.Ambiguous($"No node has the current data of volume '{volume}'; there are stale copies on {Names(holders)}. Choose a node with --node.")
-            : throw ApiProblemFactory.Ambiguous($"Several nodes have a volume '{volume}', each with its own data: {Names(current)}. Choose one with --node.");
+            : current.Count == 0 ? throw ApiProblemFactory.CreateAmbiguous($"No node has the current data of volume '{volume}'; there are stale copies on {FormatNames(holders)}. Choose a node with --node.")
+            : throw ApiProblemFactory.CreateAmbiguous($"Several nodes have a volume '{volume}', each with its own data: {FormatNames(current)}. Choose one with --node.");
     }
 
-    private static Node Connected(Node node, string volume) => node.State is not (NodeState.Down or NodeState.Unknown)
+    private static Node EnsureConnected(Node node, string volume) => node.State is not (NodeState.Down or NodeState.Unknown)
         ? node
-        : throw ApiProblemFactory.WorkerUnreachable($"Node {node.Name}, which has volume {volume}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable.");
+        : throw ApiProblemFactory.CreateWorkerUnreachable($"Node {node.Name}, which has volume {volume}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable.");
 
-    private static string Names(IReadOnlyList<Node> nodes) => string.Join(", ", nodes.Select(n => n.Name));
+    private static string FormatNames(IReadOnlyList<Node> nodes) => string.Join(", ", nodes.Select(n => n.Name));
 }

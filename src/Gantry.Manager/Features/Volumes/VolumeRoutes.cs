@@ -14,12 +14,12 @@ internal sealed class VolumeRoutes(ControlApiDependencies api, RemoveVolumeOpera
     {
         var volumes = VolumeLists.Create();
         routes.List("/v1/volumes", "Returns the volumes of the cluster.", _ => volumes);
-        routes.One(
+        routes.MapItem(
             "/v1/volumes/{volume}",
             "Returns the volume with this full name, for example shop_data.",
-            (http, state) => (volumes.Find(state, http.RouteText("volume")) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", http.RouteText("volume")), null),
+            (http, state) => (volumes.Find(state, http.GetRouteText("volume")) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", http.GetRouteText("volume")), null),
             ApiJsonContext.Default.VolumeItem);
-        routes.Answer(
+        routes.MapMutation(
             HttpMethods.Delete,
             "/v1/volumes/{volume}",
             new RouteMetadata(AccessLevel.Write, "Removes a volume and its data. Fails if a service uses the data; a stale copy can always be removed.")
@@ -29,20 +29,20 @@ internal sealed class VolumeRoutes(ControlApiDependencies api, RemoveVolumeOpera
             },
             async request =>
             {
-                request.RefuseCondition("A volume");
-                var (name, state) = (request.Http.RouteText("volume"), api.Store.Current);
+                request.RejectPrecondition("A volume");
+                var (name, state) = (request.Http.GetRouteText("volume"), api.Store.Current);
                 var item = volumes.Find(state, name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
-                var nodes = VolumeLocator.ToRemove(state, name, request.Http.QueryText("node"));
-                var removed = ChangeResponseMapper.Done(await removeVolume.RunAsync(name, nodes, request.Caller, request.IsDryRun, request.Aborted));
+                var nodes = VolumeLocator.ToRemove(state, name, request.Http.GetQueryText("node"));
+                var removed = ChangeResponseMapper.GetResultOrThrow(await removeVolume.RunAsync(name, nodes, request.Caller, request.IsDryRun, request.Aborted));
                 return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] }, ApiJsonContext.Default.VolumeItem));
             });
         routes.Read(
             "/v1/volume-uses",
             "How many containers mount each volume on each node and, with size=true, the size of each volume.",
-            (http, ct) => new VolumeDiskUsageCollector(api).ReadAsync(http.QueryFlag("size"), ct),
+            (http, ct) => new VolumeDiskUsageCollector(api).ReadAsync(http.GetQueryFlag("size"), ct),
             ApiJsonContext.Default.VolumeDiskUsageResponse,
             ("size", "If true, includes the sizes. Docker has to read all files in the volumes for this, which can take minutes."));
-        routes.Stream(
+        routes.MapStream(
             "/v1/volumes/{volume}/archive",
             new RouteMetadata(AccessLevel.Write, "Returns the content of a volume as a tar archive. Its last entry contains the checksum of everything before it.")
             {
@@ -55,7 +55,7 @@ internal sealed class VolumeRoutes(ControlApiDependencies api, RemoveVolumeOpera
                 ],
             },
             backups.BackUpAsync);
-        routes.Stream(
+        routes.MapStream(
             "/v1/volumes/{volume}/restore",
             new RouteMetadata(AccessLevel.Write, $"Replaces the content of a volume with a backup. Send the backup over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}.")
             {

@@ -32,7 +32,7 @@ internal static class NodeAddressBlockAllocator
     /// <returns>The network with IPv6 addresses for the tasks of these nodes, as far as there are any; the same object if it had them.</returns>
     public static Network AssignIpv6(Snapshot state, Network network, IEnumerable<NodeId> nodes)
     {
-        if (!network.Spec.SpansNodes || network.Spec.Ipv6SubnetIn($"{state.Settings.ClusterId}") is not { } text)
+        if (!network.Spec.SpansNodes || network.Spec.GetIpv6Subnet($"{state.Settings.ClusterId}") is not { } text)
             return network;
         var subnet = new SharedSubnet(state, network, IPNetwork.Parse(text), network.Spec.Ipv6Addresses);
         var blocks = nodes.Aggregate(network.Ipv6Blocks, (given, node) => subnet.Extend(given, node) ?? given);
@@ -56,10 +56,10 @@ internal static class NodeAddressBlockAllocator
 
         private readonly List<IPAddress> _unusable =
         [
-            .. NetworkSubnetCalculator.ReservedIn(whole, rules).Union(
+            .. NetworkSubnetCalculator.GetReservedAddresses(whole, rules).Union(
                 from service in state.Services
                 where !service.IsRemoved
-                from address in service.Spec.Container.FixedAddresses()
+                from address in service.Spec.Container.GetFixedAddresses()
                 where address.Network == network.Name
                 select IPAddress.Parse(address.Address)),
         ];
@@ -67,39 +67,39 @@ internal static class NodeAddressBlockAllocator
         /// <returns>The same object if the node has enough addresses; null if it cannot get enough.</returns>
         public Blocks? Extend(Blocks blocks, NodeId node)
         {
-            var needed = Math.Max(1, AddressesOn(node));
-            return Extend(blocks, node, needed) ?? Extend(blocks.Where(b => b.Key == node || AddressesOn(b.Key) > 0).ToDictionary(), node, needed);
+            var needed = Math.Max(1, CountAddressesOnNode(node));
+            return Extend(blocks, node, needed) ?? Extend(blocks.Where(b => b.Key == node || CountAddressesOnNode(b.Key) > 0).ToDictionary(), node, needed);
         }
 
         private Blocks? Extend(Blocks blocks, NodeId node, int needed)
         {
             var own = (blocks.GetValueOrDefault(node) ?? []).Select(b => IPNetwork.Parse(b)).ToList();
-            var room = own.Sum(RoomIn);
+            var room = own.Sum(CountUsableAddresses);
             if (room >= needed)
                 return blocks;
             var taken = blocks.Values.SelectMany(b => b).Select(b => IPNetwork.Parse(b)).ToList();
-            if (NetworkSubnetCalculator.VirtualRangeOf(whole) is { } ofServices)
+            if (NetworkSubnetCalculator.GetVirtualRange(whole) is { } ofServices)
                 taken.Add(ofServices);
-            foreach (var block in AllBlocks().TakeWhile(_ => room < needed).Where(b => !taken.Exists(t => t.Overlaps(b)) && RoomIn(b) > 0))
+            foreach (var block in EnumerateBlocks().TakeWhile(_ => room < needed).Where(b => !taken.Exists(t => t.Overlaps(b)) && CountUsableAddresses(b) > 0))
             {
                 own.Add(block);
-                room += RoomIn(block);
+                room += CountUsableAddresses(block);
             }
 
             return room < needed ? null : new Dictionary<NodeId, IReadOnlyList<string>>(blocks) { [node] = [.. own.Select(b => $"{b}")] };
         }
 
-        private int RoomIn(IPNetwork block) => (int)block.Size() - _unusable.Count(block.Contains);
+        private int CountUsableAddresses(IPNetwork block) => (int)block.GetSize() - _unusable.Count(block.Contains);
 
-        private IEnumerable<IPNetwork> AllBlocks()
+        private IEnumerable<IPNetwork> EnumerateBlocks()
         {
             var range = IPNetwork.TryParse(rules?.IpRange, out var part) && whole.Overlaps(part) ? part : whole;
             var most = whole.BaseAddress.IsIpv6() ? MostIpv6HostBits : MostIpv4HostBits;
-            return range.Split(Math.Min(range.HostBits(), Math.Clamp(range.HostBits() - FurtherBits, FewestHostBits, most)));
+            return range.Split(Math.Min(range.GetHostBits(), Math.Clamp(range.GetHostBits() - FurtherBits, FewestHostBits, most)));
         }
 
-        private int AddressesOn(NodeId node) =>
-            state.TasksOn(node).Count(t => t.HoldsResources
+        private int CountAddressesOnNode(NodeId node) =>
+            state.GetTasksOnNode(node).Count(t => t.HoldsResources
                 && state.FindRevision(t.ServiceId, t.Revision) is { } revision
                 && revision.Container.Networks.Any(n => n.Network == network.Name && (whole.BaseAddress.IsIpv6() ? n.Ipv6Address : n.Ipv4Address) is null));
     }

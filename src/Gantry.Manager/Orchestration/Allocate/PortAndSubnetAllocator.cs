@@ -21,9 +21,9 @@ internal static class PortAndSubnetAllocator
                 return;
             if (tx.State.Find(id) is not { IsRemoved: false } service)
                 continue;
-            var nodes = NodesOf(tx.State, service);
+            var nodes = GetNodes(tx.State, service);
             foreach (var attachment in service.Container.Networks)
-                GiveRanges(tx, attachment.Network, nodes, strays);
+                AllocateRanges(tx, attachment.Network, nodes, strays);
         }
     }
 
@@ -32,15 +32,15 @@ internal static class PortAndSubnetAllocator
     {
         var state = tx.State;
         foreach (var network in state.Networks.Where(n => n.Subnets.Keys.Concat(n.Problems.Keys).Any(IsGone)).TakeWhile(_ => !tx.IsFull))
-            tx.Put(network with { Subnets = Known(network.Subnets), Blocks = Known(network.Blocks), Ipv6Blocks = Known(network.Ipv6Blocks), Problems = Known(network.Problems) });
+            tx.Put(network with { Subnets = WithoutRemovedNodes(network.Subnets), Blocks = WithoutRemovedNodes(network.Blocks), Ipv6Blocks = WithoutRemovedNodes(network.Ipv6Blocks), Problems = WithoutRemovedNodes(network.Problems) });
 
         bool IsGone(NodeId id) => state.Find(id) is null;
 
-        Dictionary<NodeId, T> Known<T>(IReadOnlyDictionary<NodeId, T> all) => all.Where(of => !IsGone(of.Key)).ToDictionary();
+        Dictionary<NodeId, T> WithoutRemovedNodes<T>(IReadOnlyDictionary<NodeId, T> all) => all.Where(of => !IsGone(of.Key)).ToDictionary();
     }
 
-    private static List<Node> NodesOf(Snapshot state, Service service) =>
-        [.. state.TasksOf(service.Id).Where(t => t.HoldsResources).Select(t => t.NodeId).Distinct().Order().Select(id => id is { } known ? state.Find(known) : null).OfType<Node>()];
+    private static List<Node> GetNodes(Snapshot state, Service service) =>
+        [.. state.GetTasks(service.Id).Where(t => t.HoldsResources).Select(t => t.NodeId).Distinct().Order().Select(id => id is { } known ? state.Find(known) : null).OfType<Node>()];
 
     /// <summary>
     /// Chooses numbers for published ports that are written without one. Runs before any task is created: a service
@@ -62,12 +62,12 @@ internal static class PortAndSubnetAllocator
         string? problem = null;
         foreach (var port in service.Spec.Ports)
         {
-            if (service.Numbered(port).Published != 0)
+            if (service.WithAllocatedPort(port).Published != 0)
                 continue;
-            switch (PublishedPortAllocator.Choose(service.FullName, port, [.. Claims(tx.State)]))
+            switch (PublishedPortAllocator.Choose(service.FullName, port, [.. GetClaims(tx.State)]))
             {
                 case PortAllocation.AllocatedPort(var number):
-                    service = service with { ChosenPorts = new Dictionary<string, int>(service.ChosenPorts) { [Service.KeyOf(port)] = number } };
+                    service = service with { ChosenPorts = new Dictionary<string, int>(service.ChosenPorts) { [Service.GetPortKey(port)] = number } };
                     tx.Put(service);
                     break;
                 case PortAllocation.Exhausted(var reason):
@@ -81,13 +81,13 @@ internal static class PortAndSubnetAllocator
     }
 
     // If only one node publishes a port, it is not known beforehand which node that will be.
-    private static IEnumerable<PortClaim> Claims(Snapshot state) =>
+    private static IEnumerable<PortClaim> GetClaims(Snapshot state) =>
         from service in state.Services
         where !service.IsRemoved
         from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)
         select new PortClaim(service.FullName, port);
 
-    private static void GiveRanges(Transaction tx, string network, List<Node> nodes, SubnetsOutsideNodeRange strays)
+    private static void AllocateRanges(Transaction tx, string network, List<Node> nodes, SubnetsOutsideNodeRange strays)
     {
         if (tx.State.FindNetwork(network) is not { } known || known.Spec.External)
             return;
@@ -101,7 +101,7 @@ internal static class PortAndSubnetAllocator
     {
         // Usually nothing has to be allocated: avoid copying networks with many nodes.
         var given = nodes.Where(n => !HasRange(known, n) || known.Problems.ContainsKey(n.Id))
-            .Select(n => (Node: n.Id, Range: HasRange(known, n) ? (known.Subnets[n.Id], null) : RangeFor(state, known, n, strays)))
+            .Select(n => (Node: n.Id, Range: HasRange(known, n) ? (known.Subnets[n.Id], null) : ChooseRange(state, known, n, strays)))
             .Where(g => g.Range.Problem != known.Problems.GetValueOrDefault(g.Node) || (g.Range.Subnet is { } subnet && subnet != known.Subnets.GetValueOrDefault(g.Node)))
             .ToList();
         if (given.Count == 0)
@@ -119,14 +119,14 @@ internal static class PortAndSubnetAllocator
         return known with { Subnets = subnets, Problems = problems };
     }
 
-    private static (string? Subnet, string? Problem) RangeFor(Snapshot state, Network network, Node node, SubnetsOutsideNodeRange strays)
+    private static (string? Subnet, string? Problem) ChooseRange(Snapshot state, Network network, Node node, SubnetsOutsideNodeRange strays)
     {
         if (network.Spec.Subnet is { } fromFile)
             return (fromFile, null);
 
         List<string> taken = [.. state.Networks.Select(n => n.Subnets.GetValueOrDefault(node.Id)).OfType<string>(), .. strays.Known];
         var foreign = node.ForeignRanges.Concat(node.RefusedRanges.Select(r => r.Subnet)).ToList();
-        return new SubnetPool(state.Settings.AddressPool, foreign: foreign).Next(node.Index, network.Spec.Name, taken) switch
+        return new SubnetPool(state.Settings.AddressPool, foreign: foreign).Allocate(node.Index, network.Spec.Name, taken) switch
         {
             SubnetAllocation.AllocatedSubnet(var subnet) => (subnet, null),
             SubnetAllocation.Exhausted(var reason) => (null, reason),

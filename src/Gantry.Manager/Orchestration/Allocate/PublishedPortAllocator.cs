@@ -36,7 +36,7 @@ internal static class PublishedPortAllocator
             }
         }
 
-        var start = port.ChosenFrom is null ? (int)(StableHash.Of(service, $"{port.HostIp}:{port.Protocol}", port.Target) % (ulong)count) : 0;
+        var start = port.ChosenFrom is null ? (int)(StableHash.Compute(service, $"{port.HostIp}:{port.Protocol}", port.Target) % (ulong)count) : 0;
         for (var i = 0; i < count; i++)
         {
             var offset = (start + i) % count;
@@ -53,7 +53,7 @@ internal static class PublishedPortAllocator
     /// Why <paramref name="claim"/> conflicts with <paramref name="others"/>, naming the owner; null when it does not.
     /// The claim itself may be among the others, once.
     /// </returns>
-    public static string? Conflict(PortClaim claim, IReadOnlyList<PortClaim> others)
+    public static string? FindConflict(PortClaim claim, IReadOnlyList<PortClaim> others)
     {
         var isSelfSeen = false;
         foreach (var other in others)
@@ -65,13 +65,13 @@ internal static class PublishedPortAllocator
             }
 
             if (claim.ConflictsWith(other))
-                return ReasonFor(claim, other);
+                return DescribeConflict(claim, other);
         }
 
         return null;
     }
 
-    private static string ReasonFor(PortClaim claim, PortClaim other)
+    private static string DescribeConflict(PortClaim claim, PortClaim other)
     {
         var port = $"{claim.Port.Published}/{claim.Port.Protocol}";
         if (other.Owner == claim.Owner)

@@ -14,21 +14,21 @@ internal static class ServiceVirtualAddressAllocator
 {
     public static void Assign(Transaction tx, IEnumerable<ServiceId> services)
     {
-        if (NodeSubnetCalculator.VirtualOf(tx.State.Settings.AddressPool) is not { } range)
+        if (NodeSubnetCalculator.GetVirtualRange(tx.State.Settings.AddressPool) is not { } range)
             return;
         HashSet<string>? taken = null;
         foreach (var id in services.TakeWhile(_ => !tx.IsFull))
         {
             if (tx.State.Find(id) is not { IsRemoved: false } service)
                 continue;
-            var networks = NetworksOf(tx.State, service);
+            var networks = GetNetworks(tx.State, service);
             if (networks.Count == service.VirtualAddresses.Count && networks.All(n => IsGiven(service, n, range)))
                 continue;
             taken ??= [.. tx.State.Services.SelectMany(s => s.VirtualAddresses.Values)];
             var given = new Dictionary<string, string>();
             foreach (var network in networks)
             {
-                if ((IsGiven(service, network, range) ? service.VirtualAddresses[network] : Next(range, service, network, taken)) is { } address)
+                if ((IsGiven(service, network, range) ? service.VirtualAddresses[network] : FindFreeAddress(range, service, network, taken)) is { } address)
                     given[network] = address;
             }
 
@@ -37,7 +37,7 @@ internal static class ServiceVirtualAddressAllocator
         }
     }
 
-    private static List<string> NetworksOf(Snapshot state, Service service) =>
+    private static List<string> GetNetworks(Snapshot state, Service service) =>
         service.Spec is { Mode: ServiceMode.Replicated or ServiceMode.Global, EndpointMode: null or EndpointMode.Vip } && service.OneOffOf is null
             ? [.. service.Container.Networks.Select(n => n.Network).Distinct().Where(n => state.FindNetwork(n) is { Spec.SpansNodes: true })]
             : [];
@@ -47,13 +47,13 @@ internal static class ServiceVirtualAddressAllocator
 
     /// <returns>Null if all are in use: the name then resolves to the replicas' addresses.</returns>
     // Derived from the name, so that a stack that is removed and redeployed gets the same addresses if they are free.
-    private static string? Next(IPNetwork range, Service service, string network, HashSet<string> taken)
+    private static string? FindFreeAddress(IPNetwork range, Service service, string network, HashSet<string> taken)
     {
         var room = (1u << (32 - range.PrefixLength)) - 2;
-        var start = (uint)(StableHash.Of(service.FullName, network, 0) % room);
+        var start = (uint)(StableHash.Compute(service.FullName, network, 0) % room);
         for (var i = 0u; i < room; i++)
         {
-            var address = $"{range.AddressAt(1 + ((start + i) % room))}";
+            var address = $"{range.GetAddressAt(1 + ((start + i) % room))}";
             if (taken.Add(address))
                 return address;
         }

@@ -46,10 +46,10 @@ internal sealed class SubnetPool
 
         _nodePrefix = nodePrefix;
         _networkPrefix = networkPrefix;
-        _foreign = RangesOf(foreign ?? []);
+        _foreign = ParseRanges(foreign ?? []);
     }
 
-    /// <summary>Without the last part, if there are four or more: <see cref="NodeSubnetCalculator.VirtualOf"/>.</summary>
+    /// <summary>Without the last part, if there are four or more: <see cref="NodeSubnetCalculator.GetVirtualRange"/>.</summary>
     public int MostNodes => Parts >= 4 ? Parts - 1 : Parts;
 
     /// <summary>One less than would fit: the last is the node's own, for its address in the mesh.</summary>
@@ -58,7 +58,7 @@ internal sealed class SubnetPool
     /// <param name="nodeIndex"><c>Node.Index</c>.</param>
     /// <param name="taken">All subnets allocated on this node or written in files; ranges elsewhere do no harm.</param>
     /// <returns>The lowest free subnet.</returns>
-    public SubnetAllocation Next(int nodeIndex, string network, IReadOnlyList<string> taken)
+    public SubnetAllocation Allocate(int nodeIndex, string network, IReadOnlyList<string> taken)
     {
         if (nodeIndex < 0 || nodeIndex >= MostNodes)
         {
@@ -67,53 +67,53 @@ internal sealed class SubnetPool
                 + $"and this node is number {nodeIndex + 1}. Set a larger pool with 'gantry cluster update --address-pool'.");
         }
 
-        var ranges = RangesOf(taken);
+        var ranges = ParseRanges(taken);
         for (var i = 0; i < SubnetsPerNode; i++)
         {
-            var subnet = SubnetAt(nodeIndex, i);
+            var subnet = GetSubnet(nodeIndex, i);
             if (!ranges.Exists(subnet.Overlaps) && !_foreign.Exists(subnet.Overlaps))
                 return new SubnetAllocation.AllocatedSubnet(subnet.ToString());
         }
 
-        var usage = Usage(nodeIndex, taken);
+        var usage = GetUsage(nodeIndex, taken);
         return new SubnetAllocation.Exhausted(
             $"No free address range for network '{network}': {usage.Range} has {usage.Total} ranges of /{_networkPrefix}, {usage.Used} in use "
             + $"and {usage.Blocked} overlapping with other networks. Remove a network, or set another pool with 'gantry cluster update --address-pool'.");
     }
 
     /// <exception cref="ArgumentOutOfRangeException">The pool has no part for this node.</exception>
-    public NodeAddressRangeUtilization Usage(int nodeIndex, IReadOnlyList<string> taken)
+    public NodeAddressRangeUtilization GetUsage(int nodeIndex, IReadOnlyList<string> taken)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(nodeIndex);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(nodeIndex, MostNodes);
-        var ranges = RangesOf(taken);
+        var ranges = ParseRanges(taken);
         var (used, blocked) = (0, 0);
         for (var i = 0; i < SubnetsPerNode; i++)
         {
-            var subnet = SubnetAt(nodeIndex, i);
+            var subnet = GetSubnet(nodeIndex, i);
             if (ranges.Exists(subnet.Overlaps))
                 used++;
             else if (_foreign.Exists(subnet.Overlaps))
                 blocked++;
         }
 
-        return new NodeAddressRangeUtilization(RangeOf(nodeIndex).ToString(), used, blocked, SubnetsPerNode);
+        return new NodeAddressRangeUtilization(GetNodeRange(nodeIndex).ToString(), used, blocked, SubnetsPerNode);
     }
 
     /// <summary>Whether a subnet belongs to the node's part of the pool.</summary>
-    public bool IsPartOf(int nodeIndex, string subnet) =>
-        nodeIndex >= 0 && nodeIndex < MostNodes && Ipv4Range.TryParse(subnet, out var range) && RangeOf(nodeIndex) is var part && part.First <= range.First && range.Last <= part.Last;
+    public bool IsInNodeRange(int nodeIndex, string subnet) =>
+        nodeIndex >= 0 && nodeIndex < MostNodes && Ipv4Range.TryParse(subnet, out var range) && GetNodeRange(nodeIndex) is var part && part.First <= range.First && range.Last <= part.Last;
 
     /// <summary>Whether a subnet that a file asks for may be used on a node.</summary>
     /// <returns>Why not, for display; null when it may.</returns>
-    public string? Refuse(string subnet, IReadOnlyList<string> taken)
+    public string? ValidateSubnet(string subnet, IReadOnlyList<string> taken)
     {
         if (!Ipv4Range.TryParseExact(subnet, out var range))
             return $"'{subnet}' is not a valid IPv4 network. Use CIDR notation without host bits, for example 172.30.0.0/24.";
         if (_foreign.FindIndex(range.Overlaps) is >= 0 and var foreign)
             return $"Subnet {range} overlaps with {_foreign[foreign]}, which is in use outside of Gantry. Choose another one.";
 
-        var ranges = RangesOf(taken);
+        var ranges = ParseRanges(taken);
         return ranges.FindIndex(range.Overlaps) is >= 0 and var used
             ? $"Subnet {range} overlaps with {ranges[used]} of another network. Choose another one."
             : null;
@@ -121,7 +121,7 @@ internal sealed class SubnetPool
 
     /// <summary>Whether a range can be used as the cluster's address pool.</summary>
     /// <returns>Why not, for display; null when it can.</returns>
-    public static string? RefusePool(string pool, IEnumerable<Node> nodes)
+    public static string? ValidatePool(string pool, IEnumerable<Node> nodes)
     {
         if (!Ipv4Range.TryParseExact(pool, out var range))
             return $"'{pool}' is not a valid IPv4 network. Use CIDR notation without host bits, for example {DefaultPool}.";
@@ -133,7 +133,7 @@ internal sealed class SubnetPool
             : $"Address pool {pool} has room for {room} nodes with a /{DefaultNodePrefix} each, but this cluster already has node number {highest}. Use a larger pool.";
     }
 
-    private static List<Ipv4Range> RangesOf(IReadOnlyList<string> cidrs)
+    private static List<Ipv4Range> ParseRanges(IReadOnlyList<string> cidrs)
     {
         var ranges = new List<Ipv4Range>(cidrs.Count);
         foreach (var cidr in cidrs)
@@ -147,11 +147,11 @@ internal sealed class SubnetPool
 
     private int Parts => 1 << (_nodePrefix - _pool.PrefixLength);
 
-    private Ipv4Range RangeOf(int nodeIndex) =>
+    private Ipv4Range GetNodeRange(int nodeIndex) =>
         new(_pool.First + ((uint)nodeIndex << (32 - _nodePrefix)), _nodePrefix);
 
-    private Ipv4Range SubnetAt(int nodeIndex, int index) =>
-        new(RangeOf(nodeIndex).First + ((uint)index << (32 - _networkPrefix)), _networkPrefix);
+    private Ipv4Range GetSubnet(int nodeIndex, int index) =>
+        new(GetNodeRange(nodeIndex).First + ((uint)index << (32 - _networkPrefix)), _networkPrefix);
 }
 
 /// <summary>The subnet for one network on one node, or why none is available.</summary>

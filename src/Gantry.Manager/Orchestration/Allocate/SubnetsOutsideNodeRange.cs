@@ -11,15 +11,15 @@ internal sealed class SubnetsOutsideNodeRange(Transaction tx)
 {
     private IReadOnlyList<string>? _known;
 
-    public IReadOnlyList<string> Known => _known ??= Of(tx.State);
+    public IReadOnlyList<string> Known => _known ??= Find(tx.State);
 
-    private static List<string> Of(Snapshot state)
+    private static List<string> Find(Snapshot state)
     {
         var pool = new SubnetPool(state.Settings.AddressPool);
         var given =
             from network in state.Networks
             from range in network.Subnets
-            where state.Find(range.Key) is not { } node || !pool.IsPartOf(node.Index, range.Value)
+            where state.Find(range.Key) is not { } node || !pool.IsInNodeRange(node.Index, range.Value)
             select range.Value;
         return [.. state.Networks.Where(n => !n.Spec.External).Select(n => n.Spec.Subnet).OfType<string>().Concat(given).Distinct()];
     }

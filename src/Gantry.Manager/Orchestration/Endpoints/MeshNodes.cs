@@ -21,29 +21,29 @@ internal sealed class MeshNodes
     private MeshNodes(Snapshot state, MeshNodes? before)
     {
         (_nodes, _networks, _settings) = (state.Tables.Nodes, state.Tables.Networks, state.Settings);
-        _blocks = SharedSubnetAddressMap.Of(state, before?._blocks);
+        _blocks = SharedSubnetAddressMap.Build(state, before?._blocks);
         var isSame = before is not null && ReferenceEquals(before._nodes, _nodes) && before._settings == _settings && _blocks.IsSameAs(before._blocks);
-        Mesh = isSame ? before!.Mesh : MeshOf(state, _blocks, before?.Mesh);
+        Mesh = isSame ? before!.Mesh : BuildMesh(state, _blocks, before?.Mesh);
         _parts = before is not null && ReferenceEquals(before._networks, _networks)
             ? before._parts
-            : state.Networks.Where(n => n.Spec.SpansNodes).ToDictionary(n => n.Name, n => (n, PartsOf(n, before)), StringComparer.Ordinal);
+            : state.Networks.Where(n => n.Spec.SpansNodes).ToDictionary(n => n.Name, n => (n, GetSubnets(n, before)), StringComparer.Ordinal);
     }
 
     /// <summary>The same object as before if unchanged.</summary>
     public AssignedMesh Mesh { get; }
 
     /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
-    public static MeshNodes Of(Snapshot state, MeshNodes? before = null) => new(state, before);
+    public static MeshNodes Build(Snapshot state, MeshNodes? before = null) => new(state, before);
 
     /// <summary>Subnets of a network, given by its full name, on all nodes; none if it does not span nodes.</summary>
-    public IReadOnlyList<string> PartsOf(string network) => _parts.GetValueOrDefault(network).Parts ?? None;
+    public IReadOnlyList<string> GetSubnets(string network) => _parts.GetValueOrDefault(network).Parts ?? None;
 
-    private static IReadOnlyList<string> PartsOf(Network network, MeshNodes? before) =>
+    private static IReadOnlyList<string> GetSubnets(Network network, MeshNodes? before) =>
         before?._parts.GetValueOrDefault(network.Name) is { } known && ReferenceEquals(known.Network, network)
             ? known.Parts
             : [.. network.Subnets.OrderBy(s => s.Key).Select(s => s.Value).Distinct()];
 
-    private static AssignedMesh MeshOf(Snapshot state, SharedSubnetAddressMap blocks, AssignedMesh? before)
+    private static AssignedMesh BuildMesh(Snapshot state, SharedSubnetAddressMap blocks, AssignedMesh? before)
     {
         var isEncrypted = state.Settings.Mesh != NodeTrafficEncryptionMode.Off;
         List<MeshNode> nodes =
@@ -51,12 +51,12 @@ internal sealed class MeshNodes
             .. from node in state.Nodes
                where isEncrypted ? node.Mesh is not null : node.State != NodeState.Unknown
                orderby node.Index
-               select new MeshNode(node.Id, node.Name, node.Address, $"{NodeSubnetCalculator.Of(state.Settings.AddressPool, node.Index)}")
+               select new MeshNode(node.Id, node.Name, node.Address, $"{NodeSubnetCalculator.GetNodeRange(state.Settings.AddressPool, node.Index)}")
                {
                    PublicKey = node.Mesh?.PublicKey,
                    Port = node.Mesh?.Port ?? 0,
-                   Blocks = blocks.On(node.Id),
-                   Ipv6Blocks = blocks.Ipv6On(node.Id),
+                   Blocks = blocks.GetRanges(node.Id),
+                   Ipv6Blocks = blocks.GetIpv6Ranges(node.Id),
                },
         ];
         return before is not null && before.IsEncrypted == isEncrypted && before.Nodes.SequenceEqual(nodes) ? before : new AssignedMesh(isEncrypted, nodes);

@@ -19,21 +19,21 @@ internal sealed class NetworkServiceAddresses
     private NetworkServiceAddresses(Snapshot state, NetworkServiceAddresses? before)
     {
         _services = state.Tables.Services;
-        _heard = DnsPublishedNodes.In(state, before?._heard);
-        _members = before is not null && ReferenceEquals(before._services, _services) ? before._members : ServiceOnNetwork.AllOf(state);
+        _heard = DnsPublishedNodes.Build(state, before?._heard);
+        _members = before is not null && ReferenceEquals(before._services, _services) ? before._members : ServiceOnNetwork.GroupByNetwork(state);
         foreach (var (network, members) in _members)
-            _networks[network] = Answers(state, network, members, before);
+            _networks[network] = BuildEndpoints(state, network, members, before);
     }
 
     /// <param name="before">The result for an earlier snapshot; null is slower but gives the same result.</param>
-    public static NetworkServiceAddresses Of(Snapshot state, NetworkServiceAddresses? before = null) => new(state, before);
+    public static NetworkServiceAddresses Build(Snapshot state, NetworkServiceAddresses? before = null) => new(state, before);
 
     public DnsPublishedNodes Nodes => _heard;
 
     /// <summary>The services on a network, given by its full name.</summary>
-    public IReadOnlyList<ServiceNetworkEndpoints> On(string network) => _networks.GetValueOrDefault(network) ?? [];
+    public IReadOnlyList<ServiceNetworkEndpoints> GetEndpoints(string network) => _networks.GetValueOrDefault(network) ?? [];
 
-    private IReadOnlyList<ServiceNetworkEndpoints> Answers(Snapshot state, string network, IReadOnlyList<ServiceOnNetwork> members, NetworkServiceAddresses? before)
+    private IReadOnlyList<ServiceNetworkEndpoints> BuildEndpoints(Snapshot state, string network, IReadOnlyList<ServiceOnNetwork> members, NetworkServiceAddresses? before)
     {
         var known = before?._networks.GetValueOrDefault(network) ?? [];
         var byName = known.ToDictionary(s => s.FullName, StringComparer.Ordinal);
@@ -42,25 +42,25 @@ internal sealed class NetworkServiceAddresses
         {
             var (service, names, ports) = members[i];
             var same = byName.GetValueOrDefault(service.FullName);
-            var addresses = AddressesOf(state, service.Id, before);
-            var answer = new ServiceNetworkEndpoints(service.Stack, service.Name, names.Unless(same?.Aliases), addresses.On(network))
+            var addresses = GetAddresses(state, service.Id, before);
+            var answer = new ServiceNetworkEndpoints(service.Stack, service.Name, names.ReuseIfEqual(same?.Aliases), addresses.GetAddresses(network))
             {
-                Ipv6Replicas = addresses.Ipv6On(network),
-                Hostnames = addresses.HostnamesOn(network),
+                Ipv6Replicas = addresses.GetIpv6Addresses(network),
+                Hostnames = addresses.GetHostnames(network),
                 VirtualAddress = service.VirtualAddresses.GetValueOrDefault(network),
-                Ports = ports.Unless(same?.Ports),
+                Ports = ports.ReuseIfEqual(same?.Ports),
             };
             answers[i] = answer == same ? same : answer;
         }
 
-        return answers.Unless(known);
+        return answers.ReuseIfEqual(known);
     }
 
     // A service is on several networks, and all its addresses are read at once.
-    private ServiceTaskAddresses AddressesOf(Snapshot state, ServiceId id, NetworkServiceAddresses? before)
+    private ServiceTaskAddresses GetAddresses(Snapshot state, ServiceId id, NetworkServiceAddresses? before)
     {
         if (!_addresses.TryGetValue(id, out var addresses))
-            _addresses[id] = addresses = ServiceTaskAddresses.Of(state, id, _heard.Names, before?._addresses.GetValueOrDefault(id));
+            _addresses[id] = addresses = ServiceTaskAddresses.Build(state, id, _heard.Names, before?._addresses.GetValueOrDefault(id));
         return addresses;
     }
 }
@@ -73,7 +73,7 @@ internal sealed class NetworkServiceAddresses
 /// <param name="Names">The same object as before if unchanged.</param>
 internal sealed record DnsPublishedNodes(object Seen, IReadOnlyDictionary<NodeId, PublishedNode> Names)
 {
-    public static DnsPublishedNodes In(Snapshot state, DnsPublishedNodes? before)
+    public static DnsPublishedNodes Build(Snapshot state, DnsPublishedNodes? before)
     {
         var nodes = state.Tables.Nodes;
         if (before is not null && ReferenceEquals(before.Seen, nodes))

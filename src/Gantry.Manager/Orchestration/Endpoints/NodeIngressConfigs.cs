@@ -22,8 +22,8 @@ internal sealed class NodeIngressConfigs
     private NodeIngressConfigs(Snapshot state, TableVersions read, ServiceEndpoints endpoints, NodeIngressConfigs? before)
     {
         (_state, _read) = (state, read);
-        _input = before is not null && read == before._read ? before._input : InputOf(state, read, before);
-        _endpoints = [.. _input.Services.Select(endpoints.On)];
+        _input = before is not null && read == before._read ? before._input : CollectInputs(state, read, before);
+        _endpoints = [.. _input.Services.Select(endpoints.GetForService)];
         var isUnchanged = before is not null && ReferenceEquals(before._input, _input) && before._endpoints.SequenceEqual(_endpoints, ReferenceEqualityComparer.Instance);
         Mark = isUnchanged ? before!.Mark : new object();
     }
@@ -32,21 +32,21 @@ internal sealed class NodeIngressConfigs
     public object Mark { get; }
 
     /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
-    public static NodeIngressConfigs Of(Snapshot state, ServiceEndpoints endpoints, NodeIngressConfigs? before = null)
+    public static NodeIngressConfigs Build(Snapshot state, ServiceEndpoints endpoints, NodeIngressConfigs? before = null)
     {
         var read = new TableVersions(state.Tables.Services, state.Tables.GetNameTable<StoredIngressCertificate>(), state.Tables.Secrets, state.Tables.Nodes);
         return new NodeIngressConfigs(state, read, endpoints, before);
     }
 
     /// <summary>With the containers of all nodes that this one can reach.</summary>
-    public IngressConfig For(NodeId node) => !IsOn(node) ? IngressConfig.None : _input.Shared with
+    public IngressConfig GetForNode(NodeId node) => !IsOn(node) ? IngressConfig.None : _input.Shared with
     {
         Services =
         [
-            .. _input.Services.Zip(_endpoints, (s, endpoints) => new IngressBackendService(s.Stack, s.Name, s.Spec.Ingress, [.. endpoints.Where(e => e.IsFor(node)).Select(e => e.Address)])
+            .. _input.Services.Zip(_endpoints, (s, endpoints) => new IngressBackendService(s.Stack, s.Name, s.Spec.Ingress, [.. endpoints.Where(e => e.IsReachableFrom(node)).Select(e => e.Address)])
             {
                 IsPaused = s.IsIngressPaused,
-                EarlierPorts = EarlierPortsOf(s, endpoints),
+                EarlierPorts = GetPreviousPorts(s, endpoints),
                 AuthServices = GetAuthServices(s),
             }),
         ],
@@ -57,30 +57,30 @@ internal sealed class NodeIngressConfigs
         ? _input.Shared.Certificates.Any(c => c.Name == name && c.Version == version)
         : kind == SecretKind.Secret && _input.Shared.Passwords.Any(p => p.Secret == name && p.Version == version));
 
-    private static IngressRouteInputs InputOf(Snapshot state, TableVersions read, NodeIngressConfigs? before)
+    private static IngressRouteInputs CollectInputs(Snapshot state, TableVersions read, NodeIngressConfigs? before)
     {
         var isSame = before is not null && read with { Nodes = before._read.Nodes } == before._read;
-        var services = isSame ? before!._input.Services : RoutedIn(state);
-        var shared = isSame ? before!._input.Shared : SharedOf(state, services);
+        var services = isSame ? before!._input.Services : GetRoutedServices(state);
+        var shared = isSame ? before!._input.Shared : BuildSharedConfig(state, services);
         var without = state.Nodes.Where(n => n.Labels.GetValueOrDefault(NodeLabel) == "false").Select(n => n.Id).ToHashSet();
         return before is not null && before._input.Equals(services, shared, without) ? before._input : new IngressRouteInputs(services, shared, without);
     }
 
-    private Dictionary<string, int>? EarlierPortsOf(Service service, IReadOnlyList<ServiceEndpoint> endpoints)
+    private Dictionary<string, int>? GetPreviousPorts(Service service, IReadOnlyList<ServiceEndpoint> endpoints)
     {
         Dictionary<string, int>? ports = null;
         var moved =
             from endpoint in endpoints
-            from earlier in endpoint.EarlierSpec(_state, service)?.Ingress ?? []
+            from earlier in endpoint.FindPreviousSpec(_state, service)?.Ingress ?? []
             from route in service.FileSpec.Ingress
             where route.Port != earlier.Port && route.Claims.Intersect(earlier.Claims).Any()
-            select (Key: IngressBackendService.KeyOf(endpoint.Address, route), earlier.Port);
+            select (Key: IngressBackendService.FormatKey(endpoint.Address, route), earlier.Port);
         foreach (var (key, port) in moved)
             (ports ??= [])[key] = port;
         return ports;
     }
 
-    private static List<Service> RoutedIn(Snapshot state) =>
+    private static List<Service> GetRoutedServices(Snapshot state) =>
     [
         .. state.Services.Where(s => s is { IsRemoved: false, Spec.Ingress.Count: > 0 })
             .SelectMany(s => AuthServiceResolver.Resolve(state.Services, s).Select(auth => auth.Service).Append(s))
@@ -93,19 +93,19 @@ internal sealed class NodeIngressConfigs
 
     private bool IsOn(NodeId node) => _input.Services.Count > 0 && !_input.NodesWithout.Contains(node);
 
-    private static IngressConfig SharedOf(Snapshot state, List<Service> services)
+    private static IngressConfig BuildSharedConfig(Snapshot state, List<Service> services)
     {
         var routes = services.SelectMany(s => s.Spec.Ingress).ToList();
         return services.Count == 0 ? IngressConfig.None : new IngressConfig([])
         {
             Certificates =
             [
-                .. from shown in routes.SelectMany(GeneratedIngressCertificateNames.For)
+                .. from shown in routes.SelectMany(GeneratedIngressCertificateNames.GetCandidates)
                    let certificate = shown.Names.Select(state.FindCertificate).FirstOrDefault(c => c?.Version > 0)
                    where certificate is not null
                    group shown.Host by certificate into hosts
                    orderby hosts.Key.Name
-                   select new IngressCertificate(hosts.Key.Name, hosts.Key.Version, [.. hosts.Distinct().Order(StringComparer.Ordinal)]) { Fingerprint = StableHash.Sha256Hex(hosts.Key.Chain) },
+                   select new IngressCertificate(hosts.Key.Name, hosts.Key.Version, [.. hosts.Distinct().Order(StringComparer.Ordinal)]) { Fingerprint = StableHash.ComputeSha256Hex(hosts.Key.Chain) },
             ],
             Passwords =
             [
@@ -113,12 +113,12 @@ internal sealed class NodeIngressConfigs
                     .Select(s => state.FindSecret(SecretKind.Secret, s)).OfType<StoredSecretVersion>().Select(s => new IngressBasicAuthSecret(s.Name, s.Version) { Fingerprint = s.Fingerprint }),
             ],
             Challenges = [.. state.Certificates.SelectMany(c => c.Challenges)],
-            PublishedPorts = [.. PublishedTcp(state)],
+            PublishedPorts = [.. GetPublishedTcpPorts(state)],
         };
     }
 
     /// <summary>The TCP ports that services publish, on any node.</summary>
-    public static IEnumerable<IngressPortConflict> PublishedTcp(Snapshot state) =>
+    public static IEnumerable<IngressPortConflict> GetPublishedTcpPorts(Snapshot state) =>
         from service in state.Services
         where service is { IsRemoved: false, IsStopped: false }
         from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)

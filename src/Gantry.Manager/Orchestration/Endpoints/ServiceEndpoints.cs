@@ -21,10 +21,10 @@ internal sealed class ServiceEndpoints
     private ServiceEndpoints(Snapshot state, DnsPublishedNodes nodes, ServiceEndpoints? before) =>
         (_state, _nodes, _before) = (state, nodes, before?._known ?? []);
 
-    public static ServiceEndpoints Of(Snapshot state, DnsPublishedNodes nodes, ServiceEndpoints? before = null) => new(state, nodes, before);
+    public static ServiceEndpoints Build(Snapshot state, DnsPublishedNodes nodes, ServiceEndpoints? before = null) => new(state, nodes, before);
 
     /// <summary>Not for concurrent use: ask for all services that matter before the result is shared.</summary>
-    public IReadOnlyList<ServiceEndpoint> On(Service service)
+    public IReadOnlyList<ServiceEndpoint> GetForService(Service service)
     {
         if (!_known.TryGetValue(service.Id, out var known))
             _known[service.Id] = known = Read(service, _before.GetValueOrDefault(service.Id));
@@ -33,7 +33,7 @@ internal sealed class ServiceEndpoints
 
     private CachedEndpoints Read(Service service, CachedEndpoints? before)
     {
-        var (tasks, serving) = (_state.MarkOf(service.Id), service.ServingRevision);
+        var (tasks, serving) = (_state.GetTasksChangeToken(service.Id), service.ServingRevision);
         if (before is not null && ReferenceEquals(before.Tasks, tasks) && before.Serving == serving && ReferenceEquals(before.Nodes, _nodes.Names))
             return before;
 
@@ -42,9 +42,9 @@ internal sealed class ServiceEndpoints
         var sharedIds = selected.Select(t => t.Id).ToHashSet();
         List<ServiceEndpoint> all =
         [
-            .. from task in selected.UnionBy(ServiceTask.Serving(_state.TasksOf(service.Id), serving), t => t.Id)
+            .. from task in selected.UnionBy(ServiceTask.FilterServing(_state.GetTasks(service.Id), serving), t => t.Id)
                orderby task.Slot, task.CreatedAt, task.Id
-               let endpoint = OfTask(service, task)
+               let endpoint = CreateEndpoint(service, task)
                where endpoint is not null
                select endpoint with { Revision = task.Revision, IsShared = endpoint.IsShared && sharedIds.Contains(task.Id) },
         ];
@@ -57,13 +57,13 @@ internal sealed class ServiceEndpoints
     }
 
     // An address on an external network may exist on other nodes too.
-    private ServiceEndpoint? OfTask(Service service, ServiceTask task)
+    private ServiceEndpoint? CreateEndpoint(Service service, ServiceTask task)
     {
         if (task.NodeId is not { } id || _state.Find(id) is not { } node)
             return null;
         if (task.Observed.Addresses.Count == 0)
             return service.Container.Namespaces?.Network == "host" ? new ServiceEndpoint(id, "127.0.0.1", IsShared: false) : null;
-        var range = NodeSubnetCalculator.Of(_state.Settings.AddressPool, node.Index);
+        var range = NodeSubnetCalculator.GetNodeRange(_state.Settings.AddressPool, node.Index);
         var shared = task.Observed.Addresses.FirstOrDefault(a => range.Contains(IPAddress.Parse(a.Address)))
             ?? task.Observed.Addresses.FirstOrDefault(a => _state.FindNetwork(a.Network) is { Spec.HasOneSubnet: true });
         return new ServiceEndpoint(id, (shared ?? task.Observed.Addresses[0]).Address, shared is not null);
@@ -79,8 +79,8 @@ internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShare
     /// <summary>Of its service. During an update, the container listens on the ports of this one.</summary>
     public int Revision { get; init; }
 
-    public bool IsFor(NodeId node) => IsShared || Node == node;
+    public bool IsReachableFrom(NodeId node) => IsShared || Node == node;
 
     /// <returns>What its service was last deployed with at its revision; null if that is the current one, or unknown.</returns>
-    public ServiceSpec? EarlierSpec(Snapshot state, Service service) => Revision == service.Revision ? null : state.FindRevision(service.Id, Revision)?.FileSpec;
+    public ServiceSpec? FindPreviousSpec(Snapshot state, Service service) => Revision == service.Revision ? null : state.FindRevision(service.Id, Revision)?.FileSpec;
 }

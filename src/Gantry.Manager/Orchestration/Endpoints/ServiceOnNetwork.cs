@@ -8,20 +8,20 @@ namespace Gantry.Manager.Orchestration.Endpoints;
 internal sealed record ServiceOnNetwork(Service Service, IReadOnlyList<string> Names, IReadOnlyList<ContainerPort> Ports)
 {
     /// <summary>The members of each network, ordered by full name.</summary>
-    public static IReadOnlyDictionary<string, IReadOnlyList<ServiceOnNetwork>> AllOf(Snapshot state)
+    public static IReadOnlyDictionary<string, IReadOnlyList<ServiceOnNetwork>> GroupByNetwork(Snapshot state)
     {
         var services = state.Services.Where(s => !s.IsRemoved).OrderBy(s => s.FullName).ToList();
-        var linked = Linked(services);
+        var linked = GetLinkAliases(services);
         return services.SelectMany(s => s.Container.Networks.DistinctBy(n => n.Network).Select(n => (Attachment: n, Service: s)))
             .GroupBy(of => of.Attachment.Network, StringComparer.Ordinal)
             .ToDictionary(
                 on => on.Key,
-                on => (IReadOnlyList<ServiceOnNetwork>)[.. on.Select(of => new ServiceOnNetwork(of.Service, NamesOf(of.Service, of.Attachment, linked), PortsOf(of.Service)))],
+                on => (IReadOnlyList<ServiceOnNetwork>)[.. on.Select(of => new ServiceOnNetwork(of.Service, GetNames(of.Service, of.Attachment, linked), GetPorts(of.Service)))],
                 StringComparer.Ordinal);
     }
 
     // The aliases that services on a network use for others of their stack.
-    private static ILookup<(string Network, string Stack, string Service), string> Linked(List<Service> services) =>
+    private static ILookup<(string Network, string Stack, string Service), string> GetLinkAliases(List<Service> services) =>
         (from service in services
          from link in service.FileSpec.Links
          where link.Alias != link.Service
@@ -29,7 +29,7 @@ internal sealed record ServiceOnNetwork(Service Service, IReadOnlyList<string> N
          select ((attachment.Network, service.Stack, link.Service), link.Alias))
         .ToLookup(l => l.Item1, l => l.Alias);
 
-    private static IReadOnlyList<string> NamesOf(
+    private static IReadOnlyList<string> GetNames(
         Service service, NetworkAttachment attachment, ILookup<(string Network, string Stack, string Service), string> linked)
     {
         string[] own = service.FileSpec.ContainerName is { } name && name != service.Name ? [name] : [];
@@ -38,9 +38,9 @@ internal sealed record ServiceOnNetwork(Service Service, IReadOnlyList<string> N
     }
 
     // A port may be published several times, and be in `expose` too: if it has a name anywhere, that is its name.
-    private static IReadOnlyList<ContainerPort> PortsOf(Service service) =>
+    private static IReadOnlyList<ContainerPort> GetPorts(Service service) =>
     [
-        .. from port in service.Spec.Ports.Concat(service.Container.HostPorts).Select(p => new ContainerPort(p.Target, p.Protocol, p.Name)).Concat(service.Container.Expose.Select(ContainerPort.Exposed).OfType<ContainerPort>()).Distinct()
+        .. from port in service.Spec.Ports.Concat(service.Container.HostPorts).Select(p => new ContainerPort(p.Target, p.Protocol, p.Name)).Concat(service.Container.Expose.Select(ContainerPort.ParseExposed).OfType<ContainerPort>()).Distinct()
            group port by (port.Port, port.Protocol) into same
            orderby same.Key
            from port in same.Where(p => p.Name is not null).DefaultIfEmpty(same.First())

@@ -12,11 +12,11 @@ internal sealed class ServiceRoutingTables
 
     private ServiceRoutingTables(Snapshot state, ServiceRoutingTables? before)
     {
-        Names = NetworkServiceAddresses.Of(state, before?.Names);
-        _endpoints = ServiceEndpoints.Of(state, Names.Nodes, before?._endpoints);
-        Ports = PublishedPortRoutes.Of(state, _endpoints, before?.Ports);
-        Ingress = NodeIngressConfigs.Of(state, _endpoints, before?.Ingress);
-        Mesh = MeshNodes.Of(state, before?.Mesh);
+        Names = NetworkServiceAddresses.Build(state, before?.Names);
+        _endpoints = ServiceEndpoints.Build(state, Names.Nodes, before?._endpoints);
+        Ports = PublishedPortRoutes.Build(state, _endpoints, before?.Ports);
+        Ingress = NodeIngressConfigs.Build(state, _endpoints, before?.Ingress);
+        Mesh = MeshNodes.Build(state, before?.Mesh);
     }
 
     public NetworkServiceAddresses Names { get; }
@@ -27,5 +27,5 @@ internal sealed class ServiceRoutingTables
 
     public MeshNodes Mesh { get; }
 
-    public static ServiceRoutingTables Of(Snapshot state, ServiceRoutingTables? before) => new(state, before);
+    public static ServiceRoutingTables Build(Snapshot state, ServiceRoutingTables? before) => new(state, before);
 }

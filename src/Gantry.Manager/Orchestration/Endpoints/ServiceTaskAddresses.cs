@@ -27,9 +27,9 @@ internal sealed class ServiceTaskAddresses
 
     /// <param name="heard">Names of the nodes whose addresses are published.</param>
     /// <param name="before">Unchanged parts are reused from it.</param>
-    public static ServiceTaskAddresses Of(Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, PublishedNode> heard, ServiceTaskAddresses? before)
+    public static ServiceTaskAddresses Build(Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, PublishedNode> heard, ServiceTaskAddresses? before)
     {
-        var (tasks, serving) = (state.MarkOf(service), state.Find(service)?.ServingRevision);
+        var (tasks, serving) = (state.GetTasksChangeToken(service), state.Find(service)?.ServingRevision);
         if (before is not null && ReferenceEquals(before._tasks, tasks) && before._serving == serving && ReferenceEquals(before._heard, heard))
             return before;
 
@@ -43,7 +43,7 @@ internal sealed class ServiceTaskAddresses
 
         if (state.Find(service)?.FileSpec.Container.Hostname is not null)
             AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], heard);
-        return new ServiceTaskAddresses(tasks, serving, heard, networks.ToDictionary(n => n.Key, n => n.Value.Unless(before?._networks.GetValueOrDefault(n.Key))));
+        return new ServiceTaskAddresses(tasks, serving, heard, networks.ToDictionary(n => n.Key, n => n.Value.ReuseIfEqual(before?._networks.GetValueOrDefault(n.Key))));
     }
 
     private static void Add(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, ServiceTask task, string node)
@@ -51,7 +51,7 @@ internal sealed class ServiceTaskAddresses
         foreach (var address in task.Observed.Addresses)
         {
             var kind = NetworkSubnetCalculator.IsIpv6(address.Address) ? AddressKind.Ipv6 : AddressKind.Ipv4;
-            Add(networks, (address.Network, kind), ReplicaOf(task, node, address));
+            Add(networks, (address.Network, kind), ToReplicaAddress(task, node, address));
         }
     }
 
@@ -67,9 +67,9 @@ internal sealed class ServiceTaskAddresses
     private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, HashSet<TaskId> serving, IReadOnlyDictionary<NodeId, PublishedNode> heard)
     {
         var named =
-            from task in state.TasksOf(service)
+            from task in state.GetTasks(service)
             where task is { State: TaskState.Running, NodeId: { } node } && heard.ContainsKey(node) && ServingTaskSelector.IsWanted(state, task)
-            group task by HostnameOf(state, task, heard) into same
+            group task by GetHostname(state, task, heard) into same
             where Uri.CheckHostName(same.Key) == UriHostNameType.Dns
             from task in same.GroupBy(t => (serving.Contains(t.Id), ServingTaskSelector.IsConfirmed(state, t))).MaxBy(rank => rank.Key) ?? same.AsEnumerable()
             from address in task.Observed.Addresses
@@ -79,21 +79,21 @@ internal sealed class ServiceTaskAddresses
             Add(networks, (network, AddressKind.Hostname), replica);
     }
 
-    private static string HostnameOf(Snapshot state, ServiceTask task, IReadOnlyDictionary<NodeId, PublishedNode> nodes) =>
+    private static string GetHostname(Snapshot state, ServiceTask task, IReadOnlyDictionary<NodeId, PublishedNode> nodes) =>
         task.NodeId is { } node && state.FindRevision(task.ServiceId, task.Revision)?.Container.Hostname is { } template
-            ? SwarmPlaceholderExpander.Expand(template, AssignedTask.PlaceholdersOf(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, node, nodes[node].Name))
+            ? SwarmPlaceholderExpander.Expand(template, AssignedTask.GetPlaceholders(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, node, nodes[node].Name))
             : "";
 
     /// <summary>Ordered by slot, or by node for a global service.</summary>
-    public IReadOnlyList<ReplicaAddress> On(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv4)) ?? None;
+    public IReadOnlyList<ReplicaAddress> GetAddresses(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv4)) ?? None;
 
     /// <returns>Null if they have none.</returns>
-    public IReadOnlyList<ReplicaAddress>? Ipv6On(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv6));
+    public IReadOnlyList<ReplicaAddress>? GetIpv6Addresses(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv6));
 
     /// <inheritdoc cref="ServiceNetworkEndpoints.Hostnames"/>
-    public IReadOnlyList<ReplicaAddress>? HostnamesOn(string network) => _networks.GetValueOrDefault((network, AddressKind.Hostname));
+    public IReadOnlyList<ReplicaAddress>? GetHostnames(string network) => _networks.GetValueOrDefault((network, AddressKind.Hostname));
 
-    private static ReplicaAddress ReplicaOf(ServiceTask task, string node, TaskAddress address) =>
+    private static ReplicaAddress ToReplicaAddress(ServiceTask task, string node, TaskAddress address) =>
         new(task.Slot > 0 ? $"{task.Slot}" : node, address.Address);
 
     private enum AddressKind

@@ -23,7 +23,7 @@ internal sealed class SharedSubnetAddressMap
         (_networks, _services) = (state.Tables.Networks, state.Tables.Services);
         var networks = state.Networks.Where(n => n.Spec.HasOneSubnet || n.Ipv6Blocks.Count > 0).ToDictionary(n => n.Name, StringComparer.Ordinal);
         List<ServiceId> members = networks.Count == 0 ? [] : [.. state.Services.Where(s => s.Container.Networks.Any(n => networks.ContainsKey(n.Network))).Select(s => s.Id)];
-        _tasks = [.. members.Select(state.MarkOf)];
+        _tasks = [.. members.Select(state.GetTasksChangeToken)];
         if (before is not null && ReferenceEquals(before._networks, _networks) && ReferenceEquals(before._services, _services) && before._tasks.SequenceEqual(_tasks, ReferenceEqualityComparer.Instance))
         {
             _nodes = before._nodes;
@@ -31,7 +31,7 @@ internal sealed class SharedSubnetAddressMap
         }
 
         var held = (from member in members
-                    from task in state.TasksOf(member)
+                    from task in state.GetTasks(member)
                     where task.HoldsResources
                     from address in task.Observed.Addresses
                     where networks.ContainsKey(address.Network)
@@ -40,17 +40,17 @@ internal sealed class SharedSubnetAddressMap
         _nodes = networks.Values.Where(n => n.Spec.HasOneSubnet).SelectMany(n => Divide(n.Blocks, [.. held[(n.Name, false)]]))
             .Concat(networks.Values.SelectMany(n => Divide(n.Ipv6Blocks, [.. held[(n.Name, true)]])))
             .GroupBy(part => (part.Node, part.Range.BaseAddress.IsIpv6()), part => $"{part.Range}")
-            .ToDictionary(of => of.Key, of => ((IReadOnlyList<string>)[.. of.Order(StringComparer.Ordinal)]).Unless(before?._nodes.GetValueOrDefault(of.Key)));
+            .ToDictionary(of => of.Key, of => ((IReadOnlyList<string>)[.. of.Order(StringComparer.Ordinal)]).ReuseIfEqual(before?._nodes.GetValueOrDefault(of.Key)));
     }
 
     /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
-    public static SharedSubnetAddressMap Of(Snapshot state, SharedSubnetAddressMap? before = null) => new(state, before);
+    public static SharedSubnetAddressMap Build(Snapshot state, SharedSubnetAddressMap? before = null) => new(state, before);
 
     /// <returns>CIDR; no two nodes have the same addresses. The same object as before if unchanged.</returns>
-    public IReadOnlyList<string> On(NodeId node) => _nodes.GetValueOrDefault((node, false)) ?? None;
+    public IReadOnlyList<string> GetRanges(NodeId node) => _nodes.GetValueOrDefault((node, false)) ?? None;
 
-    /// <inheritdoc cref="On"/>
-    public IReadOnlyList<string> Ipv6On(NodeId node) => _nodes.GetValueOrDefault((node, true)) ?? None;
+    /// <inheritdoc cref="GetRanges"/>
+    public IReadOnlyList<string> GetIpv6Ranges(NodeId node) => _nodes.GetValueOrDefault((node, true)) ?? None;
 
     public bool IsSameAs(SharedSubnetAddressMap other) => ReferenceEquals(_nodes, other._nodes);
 
@@ -63,6 +63,6 @@ internal sealed class SharedSubnetAddressMap
         // nodes.
         var unique = outside.Where(a => a.Count() == 1 && !blocks.Exists(b => b.Range.Contains(a.Key) && held.Contains((b.Node, a.Key))));
         return blocks.SelectMany(b => b.Range.Without(outside.Select(a => a.Key)).Select(rest => (b.Node, rest)))
-            .Concat(unique.Select(a => (a.Single(), NetworkSubnetCalculator.RangeAt(a.Key, hostBits: 0))));
+            .Concat(unique.Select(a => (a.Single(), NetworkSubnetCalculator.CreateRange(a.Key, hostBits: 0))));
     }
 }

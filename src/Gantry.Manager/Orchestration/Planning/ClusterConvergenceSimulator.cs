@@ -24,10 +24,10 @@ internal static class ClusterConvergenceSimulator
     /// <summary>Enough for a round that writes a new task for each slot, and whatever belongs to it.</summary>
     private const int OperationsPerSlot = 4;
 
-    public static Snapshot After(Transaction changed, CommitSizeLimits limits, DateTimeOffset now, IdGenerator ids)
+    public static Snapshot Simulate(Transaction changed, CommitSizeLimits limits, DateTimeOffset now, IdGenerator ids)
     {
         var state = changed.State;
-        var look = ReconcileScope.At(ChangesOf(changed));
+        var look = ReconcileScope.FromChanges(GetChanges(changed));
         var isFirst = true;
         for (var round = 0; round < MostRounds; round++)
         {
@@ -44,7 +44,7 @@ internal static class ClusterConvergenceSimulator
 
             if (deciding.Writes.Count == 0 && doing.Writes.Count == 0)
                 break;
-            var next = ReconcileScope.At(ChangesOf(deciding).Concat(ChangesOf(doing)));
+            var next = ReconcileScope.FromChanges(GetChanges(deciding).Concat(GetChanges(doing)));
             look = deciding.IsFull ? next.With(look) : next;
             state = doing.State;
         }
@@ -61,5 +61,5 @@ internal static class ClusterConvergenceSimulator
         return new Transaction(state, new CommitSizeLimits(Math.Max(limits.Operations, OperationsPerSlot * slots), Bytes: null), static () => { });
     }
 
-    private static IEnumerable<ObjectChange> ChangesOf(Transaction tx) => ChangeSet.Of(tx.State.Revision, tx).Changes;
+    private static IEnumerable<ObjectChange> GetChanges(Transaction tx) => ChangeSet.FromTransaction(tx.State.Revision, tx).Changes;
 }

@@ -37,7 +37,7 @@ internal static class DrainPlanBuilder
 
     private static List<string> FindTasks(Snapshot state, Node node, DateTimeOffset now) =>
     [
-        .. from task in state.TasksOn(node.Id)
+        .. from task in state.GetTasksOnNode(node.Id)
            where task is { IsLive: true, Slot: > 0, HostTask: null } && !state.GetUses(task).Any()
            group task by task.ServiceId into tasks
            let first = tasks.First()
@@ -50,7 +50,7 @@ internal static class DrainPlanBuilder
     // A service that must run beside another one can follow it.
     private static string? FindReason(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        var refusals = PendingTaskScheduler.Survey(state, task, now)?.Refusals.Where(r => r.NodeId != task.NodeId && r.Filter != Schedule.Filters.NodeFilterKind.Affinity).ToList() ?? [];
+        var refusals = PendingTaskScheduler.RankNodes(state, task, now)?.Refusals.Where(r => r.NodeId != task.NodeId && r.Filter != Schedule.Filters.NodeFilterKind.Affinity).ToList() ?? [];
         return state.Nodes.Any(n => n.Id != task.NodeId && !refusals.Exists(r => r.NodeId == n.Id)) ? null
             : refusals.Count > 0 ? refusals[0].ToString()
             : "the cluster has one node";

@@ -14,7 +14,7 @@ namespace Gantry.Manager.Orchestration.Planning;
 internal static class NetworkAndVolumeDriftDetector
 {
     /// <returns>The differences by node, for example <c>internal: false → true</c>.</returns>
-    public static IReadOnlyDictionary<NodeId, string> Of(Snapshot state, NetworkSpec wanted)
+    public static IReadOnlyDictionary<NodeId, string> Detect(Snapshot state, NetworkSpec wanted)
     {
         var found = new SortedDictionary<NodeId, string>();
         if (wanted.External || state.FindNetwork(wanted.Name) is not { Spec.External: false } known)
@@ -27,14 +27,14 @@ internal static class NetworkAndVolumeDriftDetector
                 : known.Spec with { Subnet = range };
             if (made is null || AreSame(made, wanted))
                 continue;
-            found[id] = string.Join("; ", SpecDiffBuilder.Between(made with { Subnet = wanted.Subnet is null ? null : made.Subnet }, wanted));
+            found[id] = string.Join("; ", SpecDiffBuilder.Diff(made with { Subnet = wanted.Subnet is null ? null : made.Subnet }, wanted));
         }
 
         return found;
     }
 
-    /// <inheritdoc cref="Of(Snapshot, NetworkSpec)"/>
-    public static IReadOnlyDictionary<NodeId, string> Of(Snapshot state, VolumeSpec wanted)
+    /// <inheritdoc cref="Detect(Snapshot, NetworkSpec)"/>
+    public static IReadOnlyDictionary<NodeId, string> Detect(Snapshot state, VolumeSpec wanted)
     {
         var found = new SortedDictionary<NodeId, string>();
         if (wanted.External)
@@ -51,28 +51,28 @@ internal static class NetworkAndVolumeDriftDetector
             if (made is not null && node.ForeignVolumes.Contains(wanted.Name))
                 made = made with { Labels = wanted.Labels };
             if (made is not null && !AreSame(made, wanted))
-                found[node.Id] = string.Join("; ", SpecDiffBuilder.Between(made, wanted));
+                found[node.Id] = string.Join("; ", SpecDiffBuilder.Diff(made, wanted));
         }
 
         return found;
     }
 
     /// <summary>Lists every network and volume of the stack that differs from its file, with a suggested fix.</summary>
-    public static IReadOnlyList<string> Warnings(Snapshot state, StackSpec stack) =>
+    public static IReadOnlyList<string> GetWarnings(Snapshot state, StackSpec stack) =>
     [
         .. from network in stack.Networks
-           let drift = Of(state, network)
+           let drift = Detect(state, network)
            where drift.Count > 0
-           select $"Network {network.Name} {Note(state, drift)}. To recreate it, remove the stack with 'gantry stack rm {stack.Name}' and deploy it again.",
+           select $"Network {network.Name} {DescribeDrift(state, drift)}. To recreate it, remove the stack with 'gantry stack rm {stack.Name}' and deploy it again.",
         .. from volume in stack.Volumes
-           let drift = Of(state, volume)
+           let drift = Detect(state, volume)
            where drift.Count > 0
-           select $"Volume {volume.Name} {Note(state, drift)}, with its data. {Remedy(state, stack.Name, volume.Name, drift.Keys)}",
+           select $"Volume {volume.Name} {DescribeDrift(state, drift)}, with its data. {SuggestRemedy(state, stack.Name, volume.Name, drift.Keys)}",
     ];
 
     /// <summary>Describes the differences, as a suffix to the object's name.</summary>
     /// <param name="drift">Not empty.</param>
-    public static string Note(Snapshot state, IReadOnlyDictionary<NodeId, string> drift)
+    public static string DescribeDrift(Snapshot state, IReadOnlyDictionary<NodeId, string> drift)
     {
         var places = drift.GroupBy(d => d.Value, d => state.Find(d.Key)?.Name ?? d.Key.ToString())
             .Select(g => $"on {string.Join(", ", g.Order(StringComparer.Ordinal))} ({g.Key})");
@@ -80,7 +80,7 @@ internal static class NetworkAndVolumeDriftDetector
     }
 
     // Our volumes can be removed with the stack; foreign ones must be removed by their owner.
-    private static string Remedy(Snapshot state, string stack, string volume, IEnumerable<NodeId> nodes)
+    private static string SuggestRemedy(Snapshot state, string stack, string volume, IEnumerable<NodeId> nodes)
     {
         var finders = nodes.Select(state.Find).OfType<Node>().Where(n => n.ForeignVolumes.Contains(volume)).Select(n => n.Name).ToList();
         return finders.Count == 0

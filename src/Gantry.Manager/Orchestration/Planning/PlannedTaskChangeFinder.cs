@@ -12,35 +12,35 @@ internal static class PlannedTaskChangeFinder
     /// Null when there was no such service, likewise <paramref name="nextId"/>. They differ when another service took
     /// over the name.
     /// </param>
-    public static IReadOnlyList<PlannedTaskChange> Of(Snapshot before, ServiceId? oldId, Snapshot after, ServiceId? nextId)
+    public static IReadOnlyList<PlannedTaskChange> Find(Snapshot before, ServiceId? oldId, Snapshot after, ServiceId? nextId)
     {
-        var old = oldId is { } was ? Holders(before, was) : [];
-        var next = nextId is { } becomes ? Holders(after, becomes) : [];
+        var old = oldId is { } was ? GetTasksBySlot(before, was) : [];
+        var next = nextId is { } becomes ? GetTasksBySlot(after, becomes) : [];
         var slots = old.Keys.Union(next.Keys).OrderBy(k => k.Slot).ThenBy(k => k.Node);
-        return [.. slots.Select(slot => Change(before, after, slot.Slot, old.GetValueOrDefault(slot), next.GetValueOrDefault(slot))).OfType<PlannedTaskChange>()];
+        return [.. slots.Select(slot => FindChange(before, after, slot.Slot, old.GetValueOrDefault(slot), next.GetValueOrDefault(slot))).OfType<PlannedTaskChange>()];
     }
 
-    private static PlannedTaskChange? Change(Snapshot before, Snapshot after, int slot, ServiceTask? old, ServiceTask? next)
+    private static PlannedTaskChange? FindChange(Snapshot before, Snapshot after, int slot, ServiceTask? old, ServiceTask? next)
     {
-        var from = NameOf(before, old?.NodeId);
+        var from = GetNodeName(before, old?.NodeId);
         if (next is null)
             return new PlannedTaskChange(slot, PlannedChangeType.Remove, null, from);
         if (old?.Id == next.Id && (old.State >= TaskState.Assigned || next.State < TaskState.Assigned))
             return null;
 
-        var blocked = next.State < TaskState.Assigned ? WhyBlocked(next) : null;
-        var node = blocked is null ? NameOf(after, next.NodeId) : null;
+        var blocked = next.State < TaskState.Assigned ? GetBlockedReason(next) : null;
+        var node = blocked is null ? GetNodeName(after, next.NodeId) : null;
         return new PlannedTaskChange(slot, old is null || old.Id == next.Id ? PlannedChangeType.Create : PlannedChangeType.Replace, node, from, blocked);
     }
 
-    private static string WhyBlocked(ServiceTask task) =>
+    private static string GetBlockedReason(ServiceTask task) =>
         task.NotBefore is { } at ? $"waits until {at:HH:mm:ss} UTC, because the previous task failed" : task.Observed.Message;
 
     /// <summary>The newest task of each slot that is wanted, or whose task finished successfully.</summary>
-    private static Dictionary<(int Slot, NodeId? Node), ServiceTask> Holders(Snapshot state, ServiceId id)
+    private static Dictionary<(int Slot, NodeId? Node), ServiceTask> GetTasksBySlot(Snapshot state, ServiceId id)
     {
         var holders = new Dictionary<(int, NodeId?), ServiceTask>();
-        foreach (var task in state.TasksOf(id).Where(t => t.IsLive || t.State == TaskState.Complete))
+        foreach (var task in state.GetTasks(id).Where(t => t.IsLive || t.State == TaskState.Complete))
         {
             var slot = (task.Slot, task.Slot > 0 ? null : task.NodeId);
             var isNewer = !holders.TryGetValue(slot, out var holder)
@@ -53,5 +53,5 @@ internal static class PlannedTaskChangeFinder
         return holders;
     }
 
-    private static string? NameOf(Snapshot state, NodeId? id) => id is { } node ? state.Find(node)?.Name ?? node.ToString() : null;
+    private static string? GetNodeName(Snapshot state, NodeId? id) => id is { } node ? state.Find(node)?.Name ?? node.ToString() : null;
 }

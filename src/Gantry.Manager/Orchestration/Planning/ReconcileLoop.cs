@@ -39,12 +39,12 @@ internal sealed partial class ReconcileLoop(
         while (!leadership.IsCancellationRequested)
         {
             // A round only schedules what it checked itself: entries of earlier rounds stay valid.
-            var round = await RoundAsync(look, leadership);
+            var round = await RunRoundAsync(look, leadership);
             schedule.Add(round.Schedule);
             var until = schedule.Next < fullPassAt ? schedule.Next.Value : fullPassAt;
             var hasRested = !round.IsFull && await WaitAsync(seen, until, leadership);
 
-            (var heard, seen, var sets) = ScopeSince(seen);
+            (var heard, seen, var sets) = GetScopeSince(seen);
             look = round.IsFull ? heard.With(look) : heard;
             alone = !hasRested && IsOwn(sets, round.HasWritten) ? alone + 1 : 0;
             if (alone >= MostRoundsAlone)
@@ -55,7 +55,7 @@ internal sealed partial class ReconcileLoop(
             }
 
             var now = _time.GetUtcNow();
-            look = look.With(ReconcileScope.DueOf(schedule, now));
+            look = look.With(ReconcileScope.TakeDue(schedule, now));
 
             // The time is further ahead than possible: the clock was set back, and entries scheduled before that would
             // be due too late.
@@ -69,13 +69,13 @@ internal sealed partial class ReconcileLoop(
     /// <summary>Whether the only changes seen are those that the round itself wrote.</summary>
     private static bool IsOwn(IReadOnlyList<ChangeSet> heard, bool hasWritten) => heard.Count == (hasWritten ? 1 : 0);
 
-    private async Task<(ReconcileSchedule Schedule, bool HasWritten, bool IsFull)> RoundAsync(ReconcileScope look, CancellationToken ct)
+    private async Task<(ReconcileSchedule Schedule, bool HasWritten, bool IsFull)> RunRoundAsync(ReconcileScope look, CancellationToken ct)
     {
         return await store.UpdateAsync(
             tx =>
             {
                 var schedule = decide(tx, look, _time.GetUtcNow());
-                Failpoint.Pass("manager.after-decide");
+                Failpoint.Hit("manager.after-decide");
                 return (schedule, tx.Writes.Count > 0, tx.IsFull);
             },
             ct);
@@ -97,7 +97,7 @@ internal sealed partial class ReconcileLoop(
             ct);
 
         // The event is a change too. Any other changes at the same time count as something else.
-        (_, seen, var sets) = ScopeSince(seen);
+        (_, seen, var sets) = GetScopeSince(seen);
         if (sets.Count == 1)
             await WaitAsync(seen, _time.GetUtcNow() + FullPass, ct);
         return seen;
@@ -113,7 +113,7 @@ internal sealed partial class ReconcileLoop(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
         try
         {
-            await store.ChangedAsync(seen, either.Token);
+            await store.WaitForChangeAsync(seen, either.Token);
         }
         catch (OperationCanceledException) when (due.IsCancellationRequested && !ct.IsCancellationRequested)
         {
@@ -123,12 +123,12 @@ internal sealed partial class ReconcileLoop(
         return true;
     }
 
-    private (ReconcileScope Scope, ClusterRevision Seen, IReadOnlyList<ChangeSet> Sets) ScopeSince(ClusterRevision after)
+    private (ReconcileScope Scope, ClusterRevision Seen, IReadOnlyList<ChangeSet> Sets) GetScopeSince(ClusterRevision after)
     {
         try
         {
-            var sets = store.ChangesAfter(after);
-            return (ReconcileScope.At(sets.SelectMany(s => s.Changes)), sets.Count == 0 ? after : sets[^1].Revision, sets);
+            var sets = store.GetChangesAfter(after);
+            return (ReconcileScope.FromChanges(sets.SelectMany(s => s.Changes)), sets.Count == 0 ? after : sets[^1].Revision, sets);
         }
         catch (RevisionCompactedException)
         {

@@ -28,13 +28,13 @@ internal static class ReconcileRound
     public static ReconcileSchedule Advance(
         Transaction tx, ReconcileScope look, DateTimeOffset now, IdGenerator ids, DateTimeOffset watchedSince = default, TaskPlacerCache? placer = null, Func<int, int>? slotsAtATime = null)
     {
-        var context = new ReconcileContext(tx, now, ids, service => PendingTaskScheduler.NodesFor(tx.State, service))
+        var context = new ReconcileContext(tx, now, ids, service => PendingTaskScheduler.GetGlobalNodes(tx.State, service))
         {
             WatchedSince = watchedSince,
             SlotsAtATime = slotsAtATime ?? (_ => 1),
             IsPlan = slotsAtATime is not null,
-            MissingNodeOf = service => PendingTaskScheduler.CaRotationPendingNode(tx.State, service),
-            MisplacedOf = service => MisplacedTaskFinder.Of(tx.State, service, now),
+            MissingNodeOf = service => PendingTaskScheduler.DescribeNoEligibleNode(tx.State, service),
+            MisplacedOf = service => MisplacedTaskFinder.Find(tx.State, service, now),
         };
         if (look.IsEverything)
         {
@@ -43,8 +43,8 @@ internal static class ReconcileRound
             StackReconciler.ForgetUnusedNetworks(tx);
         }
 
-        var services = ServicesOf(tx.State, look);
-        foreach (var stack in look.StacksIn(tx.State).TakeWhile(_ => !tx.IsFull))
+        var services = GetServices(tx.State, look);
+        foreach (var stack in look.GetStacks(tx.State).TakeWhile(_ => !tx.IsFull))
             services.UnionWith(StackReconciler.Apply(context, stack));
         DependentServiceRestarter.Apply(context, services);
         PortAndSubnetAllocator.ChoosePorts(tx, services);
@@ -59,7 +59,7 @@ internal static class ReconcileRound
             PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule, placer);
         VolumeReconciler.Apply(context, services.Union(waiting.Select(s => s.Id)), look.IsEverything);
         PortAndSubnetAllocator.Apply(tx, services);
-        foreach (var stack in look.StacksIn(tx.State).TakeWhile(_ => !tx.IsFull))
+        foreach (var stack in look.GetStacks(tx.State).TakeWhile(_ => !tx.IsFull))
         {
             DeploymentProgressRecorder.Apply(context, stack);
             ReleaseReconciler.EndIfProven(tx, stack);
@@ -86,20 +86,20 @@ internal static class ReconcileRound
         var state = context.Tx.State;
         if (reconciled.Any(id => state.Find(id) is null))
             StackReconciler.ForgetUnusedNetworks(context.Tx);
-        foreach (var stack in scope.StacksIn(state).TakeWhile(_ => !context.Tx.IsFull))
+        foreach (var stack in scope.GetStacks(state).TakeWhile(_ => !context.Tx.IsFull))
             ReleaseReconciler.Apply(context, stack);
     }
 
     /// <summary>Whether the release holds the service for the other, or judges its failures by the state of the others.</summary>
     private static bool IsTiedByRelease(Snapshot state, Service service, Service other) =>
         ReleaseHold.IsHeldBy(state, service, other)
-        || (service.Rollout is not null && state.TasksOf(service.Id).Any(t => t.CreatedAt >= service.UpdatedAt && (t.HasFailed || t.HasCompleted)));
+        || (service.Rollout is not null && state.GetTasks(service.Id).Any(t => t.CreatedAt >= service.UpdatedAt && (t.HasFailed || t.HasCompleted)));
 
     // A node may now fit, because a service that this one depends on for its placement has moved there.
     private static bool HasLeaderIn(Snapshot state, Service service, SortedSet<ServiceId> moved) =>
         service.Spec.Placement.Affinities.Any(a => state.FindService(service.Stack, a.Service) is { } leader && moved.Contains(leader.Id));
 
-    private static SortedSet<ServiceId> ServicesOf(Snapshot state, ReconcileScope look)
+    private static SortedSet<ServiceId> GetServices(Snapshot state, ReconcileScope look)
     {
         if (look.IsEverything)
             return [.. state.Services.Select(s => s.Id)];
@@ -112,7 +112,7 @@ internal static class ReconcileRound
         var movers = new Queue<Service>(ids.Select(state.Find).OfType<Service>());
         while (movers.TryDequeue(out var moved))
         {
-            foreach (var dependent in state.ServicesOf(moved.Stack))
+            foreach (var dependent in state.GetServices(moved.Stack))
             {
                 if (dependent.Spec.DependsOn.FirstOrDefault(d => d.Service == moved.Name) is { } dependency && ids.Add(dependent.Id) && dependency.Restart)
                     movers.Enqueue(dependent);

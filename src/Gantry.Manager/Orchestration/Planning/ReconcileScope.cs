@@ -18,17 +18,17 @@ internal sealed record ReconcileScope(bool IsEverything, IReadOnlySet<string> St
 {
     public static ReconcileScope Everything { get; } = new(true, new SortedSet<string>(), new SortedSet<ServiceId>(), true);
 
-    public IEnumerable<string> StacksIn(Snapshot state) =>
+    public IEnumerable<string> GetStacks(Snapshot state) =>
         IsEverything ? [.. state.Stacks.Select(s => s.Name).Union(state.Deployments.Select(d => d.Stack)).Order(StringComparer.Ordinal)] : Stacks;
 
     /// <summary>Takes everything that is due now from the schedule.</summary>
-    public static ReconcileScope DueOf(ReconcileSchedule schedule, DateTimeOffset now)
+    public static ReconcileScope TakeDue(ReconcileSchedule schedule, DateTimeOffset now)
     {
         var (stacks, services) = schedule.TakeDue(now);
         return new ReconcileScope(false, stacks, services, HasPlaceChanged: false);
     }
 
-    public static ReconcileScope At(IEnumerable<ObjectChange> changes)
+    public static ReconcileScope FromChanges(IEnumerable<ObjectChange> changes)
     {
         var stacks = new SortedSet<string>(StringComparer.Ordinal);
         var services = new SortedSet<ServiceId>();

@@ -6,14 +6,14 @@ namespace Gantry.Manager.Orchestration.Planning;
 /// <summary>Compares two revisions of a stack, field by field. Pure.</summary>
 internal static class StackRevisionDiffBuilder
 {
-    public static StackRevisionDifference Between(StackRevision from, StackRevision to) => new(from.Stack, from.Number, to.Number,
+    public static StackRevisionDifference Diff(StackRevision from, StackRevision to) => new(from.Stack, from.Number, to.Number,
     [
-        .. Of("service", from.Services, to.Services, s => s.Name, SpecDiffBuilder.Between),
-        .. Of("network", from.Networks, to.Networks, n => n.Name, SpecDiffBuilder.Between),
-        .. Of("volume", from.Volumes, to.Volumes, v => v.Name, SpecDiffBuilder.Between),
+        .. DiffResources("service", from.Services, to.Services, s => s.Name, SpecDiffBuilder.Diff),
+        .. DiffResources("network", from.Networks, to.Networks, n => n.Name, SpecDiffBuilder.Diff),
+        .. DiffResources("volume", from.Volumes, to.Volumes, v => v.Name, SpecDiffBuilder.Diff),
     ]);
 
-    private static IEnumerable<string> Of<T>(string noun, IReadOnlyList<T> from, IReadOnlyList<T> to, Func<T, string> nameOf, Func<T, T, IEnumerable<string>> compare)
+    private static IEnumerable<string> DiffResources<T>(string noun, IReadOnlyList<T> from, IReadOnlyList<T> to, Func<T, string> nameOf, Func<T, T, IEnumerable<string>> compare)
         where T : class
     {
         var (old, next) = (from.ToDictionary(nameOf), to.ToDictionary(nameOf));

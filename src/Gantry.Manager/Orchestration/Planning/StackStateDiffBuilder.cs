@@ -16,61 +16,61 @@ namespace Gantry.Manager.Orchestration.Planning;
 internal static class StackStateDiffBuilder
 {
     /// <param name="removesVolumes">The change removes the stack together with its volumes.</param>
-    public static StackChangePlan Of(string stack, Snapshot before, Snapshot after, bool removesVolumes)
+    public static StackChangePlan Build(string stack, Snapshot before, Snapshot after, bool removesVolumes)
     {
-        var names = before.ServicesOf(stack).Concat(after.ServicesOf(stack)).Select(s => s.Name).Distinct().Order(StringComparer.Ordinal);
-        return Nothing(stack, before) with
+        var names = before.GetServices(stack).Concat(after.GetServices(stack)).Select(s => s.Name).Distinct().Order(StringComparer.Ordinal);
+        return CreateEmpty(stack, before) with
         {
-            Services = [.. names.Select(n => ServiceOf(before, after, before.FindService(stack, n), after.FindService(stack, n))).OfType<PlannedServiceChange>().Select(c => c with { MissingImage = MissingImageOf(after, stack, c) })],
-            Networks = Networks(stack, before, after),
-            Volumes = Volumes(stack, before, after, removesVolumes),
+            Services = [.. names.Select(n => DiffService(before, after, before.FindService(stack, n), after.FindService(stack, n))).OfType<PlannedServiceChange>().Select(c => c with { MissingImage = FindMissingImage(after, stack, c) })],
+            Networks = DiffNetworks(stack, before, after),
+            Volumes = DiffVolumes(stack, before, after, removesVolumes),
         };
     }
 
     /// <summary>A plan without changes.</summary>
-    public static StackChangePlan Nothing(string stack, Snapshot before) => new(stack, before.FindStack(stack)?.Revision ?? 0, [], [], [])
+    public static StackChangePlan CreateEmpty(string stack, Snapshot before) => new(stack, before.FindStack(stack)?.Revision ?? 0, [], [], [])
     {
-        FromTag = before.FindStack(stack) is { } known ? StackETag.Of(known) : null,
+        FromTag = before.FindStack(stack) is { } known ? StackETag.Compute(known) : null,
     };
 
-    private static ImageMissingOnNodes? MissingImageOf(Snapshot after, string stack, PlannedServiceChange change)
+    private static ImageMissingOnNodes? FindMissingImage(Snapshot after, string stack, PlannedServiceChange change)
     {
         if (after.FindService(stack, change.Service) is not { } service)
             return null;
-        var image = ImageLocality.ImageOf(after, service);
+        var image = ImageLocality.GetImage(after, service);
         if (after.Images.Select(i => i.Find(image)).OfType<NodeImage>().FirstOrDefault() is not { } known)
             return null;
         var lacking = change.Tasks.Select(t => t.Node).OfType<string>().Distinct()
-            .Where(n => after.FindNode(n) is { } node && after.ImagesOn(node.Id) is { } images && images.Find(image) is null)
+            .Where(n => after.FindNode(n) is { } node && after.FindImageInventory(node.Id) is { } images && images.Find(image) is null)
             .Order(StringComparer.Ordinal)
             .ToList();
         return lacking.Count > 0 ? new ImageMissingOnNodes(service.Container.Image, known.Bytes, lacking) : null;
     }
 
-    private static PlannedServiceChange? ServiceOf(Snapshot before, Snapshot after, Service? old, Service? next)
+    private static PlannedServiceChange? DiffService(Snapshot before, Snapshot after, Service? old, Service? next)
     {
         if ((next ?? old) is not { } either)
             return null;
-        var tasks = PlannedTaskChangeFinder.Of(before, old?.Id, after, next?.Id);
+        var tasks = PlannedTaskChangeFinder.Find(before, old?.Id, after, next?.Id);
         var was = old is { IsRemoved: false } ? old : null;
         var becomes = next is { IsRemoved: false } ? next : null;
         return (was, becomes) switch
         {
             (null, null) => new PlannedServiceChange(either.Name, tasks.Count > 0 ? PlannedChangeType.Remove : PlannedChangeType.None, [], tasks),
             (null, _) => new PlannedServiceChange(either.Name, PlannedChangeType.Create, [], tasks),
-            (_, null) => new PlannedServiceChange(either.Name, PlannedChangeType.Remove, [.. Handovers(before, was!, after)], tasks),
-            var (one, other) => Changed(one, other, [.. Reasons(one, other), .. Handovers(before, one, after), .. Interruption(one, other)], tasks),
+            (_, null) => new PlannedServiceChange(either.Name, PlannedChangeType.Remove, [.. DescribeHandovers(before, was!, after)], tasks),
+            var (one, other) => ClassifyChange(one, other, [.. GetReasons(one, other), .. DescribeHandovers(before, one, after), .. DescribeInterruption(one, other)], tasks),
         };
     }
 
     // Otherwise the old task stops only once the new one is prepared, and slot by slot.
-    private static IEnumerable<string> Handovers(Snapshot before, Service old, Snapshot after) =>
-        ExclusiveResourceHandover.Handovers(before, old, after).Select(move => $"old tasks stop first: {move}");
+    private static IEnumerable<string> DescribeHandovers(Snapshot before, Service old, Snapshot after) =>
+        ExclusiveResourceHandover.DescribeHandovers(before, old, after).Select(move => $"old tasks stop first: {move}");
 
-    private static IEnumerable<string> Interruption(Service old, Service next) =>
-        old.Revision != next.Revision && !next.Spec.Mode.IsJob && old is { IsStopped: false, WantedReplicas: > 0 } && StartFirstPolicy.StopsFirstBecause(next) is { } reason ? [$"its old task stops before the new one starts: {reason}"] : [];
+    private static IEnumerable<string> DescribeInterruption(Service old, Service next) =>
+        old.Revision != next.Revision && !next.Spec.Mode.IsJob && old is { IsStopped: false, WantedReplicas: > 0 } && StartFirstPolicy.GetStopFirstReason(next) is { } reason ? [$"its old task stops before the new one starts: {reason}"] : [];
 
-    private static PlannedServiceChange Changed(Service old, Service next, List<string> reasons, IReadOnlyList<PlannedTaskChange> tasks)
+    private static PlannedServiceChange ClassifyChange(Service old, Service next, List<string> reasons, IReadOnlyList<PlannedTaskChange> tasks)
     {
         if (old.Revision != next.Revision)
             return new PlannedServiceChange(next.Name, PlannedChangeType.Replace, reasons, tasks);
@@ -78,9 +78,9 @@ internal static class StackStateDiffBuilder
         return new PlannedServiceChange(next.Name, kind, reasons, tasks);
     }
 
-    private static IEnumerable<string> Reasons(Service old, Service next)
+    private static IEnumerable<string> GetReasons(Service old, Service next)
     {
-        foreach (var reason in SpecDiffBuilder.Between(old, next))
+        foreach (var reason in SpecDiffBuilder.Diff(old, next))
             yield return reason;
         if (old.Generation != next.Generation)
             yield return "restart requested";
@@ -90,31 +90,31 @@ internal static class StackStateDiffBuilder
             yield return $"the stopped update is retried ({old.HaltReason})";
     }
 
-    private static List<PlannedResourceChange> Networks(string stack, Snapshot before, Snapshot after)
+    private static List<PlannedResourceChange> DiffNetworks(string stack, Snapshot before, Snapshot after)
     {
-        var old = SpecsOf(before, stack)?.Networks ?? [];
-        var next = SpecsOf(after, stack)?.Networks ?? [];
-        var changes = Resources(old, next, n => n.Name, n => n.External, SameNetwork, gone => UsersOf(after, gone) is { Count: > 0 } users
+        var old = FindCurrentRevision(before, stack)?.Networks ?? [];
+        var next = FindCurrentRevision(after, stack)?.Networks ?? [];
+        var changes = DiffResources(old, next, n => n.Name, n => n.External, IsSameNetwork, gone => FindNetworkUsers(after, gone) is { Count: > 0 } users
             ? (PlannedChangeType.None, $"kept as long as {string.Join(", ", users)} {(users.Count == 1 ? "uses" : "use")} it")
             : (PlannedChangeType.Remove, null));
-        var drifted = next.Select(n => (n.Name, Drift: NetworkAndVolumeDriftDetector.Of(before, n))).Where(n => n.Drift.Count > 0).ToDictionary();
-        return [.. changes.Select(c => AsMade(c, before, drifted))];
+        var drifted = next.Select(n => (n.Name, Drift: NetworkAndVolumeDriftDetector.Detect(before, n))).Where(n => n.Drift.Count > 0).ToDictionary();
+        return [.. changes.Select(c => WithDrift(c, before, drifted))];
     }
 
-    private static List<string> UsersOf(Snapshot state, string network) =>
+    private static List<string> FindNetworkUsers(Snapshot state, string network) =>
         [.. state.Services.Where(s => !s.IsRemoved && s.Container.Networks.Any(n => n.Network == network)).Select(s => s.FullName).Order(StringComparer.Ordinal)];
 
-    private static List<PlannedResourceChange> Volumes(string stack, Snapshot before, Snapshot after, bool removesVolumes)
+    private static List<PlannedResourceChange> DiffVolumes(string stack, Snapshot before, Snapshot after, bool removesVolumes)
     {
-        var old = SpecsOf(before, stack)?.Volumes ?? [];
-        var next = SpecsOf(after, stack)?.Volumes ?? [];
+        var old = FindCurrentRevision(before, stack)?.Volumes ?? [];
+        var next = FindCurrentRevision(after, stack)?.Volumes ?? [];
 
         // A volume that no file names any more keeps its data: it is only deleted when the stack is removed with its volumes.
-        var changes = Resources(old, next, v => v.Name, v => v.External, SameVolume, _ => removesVolumes
+        var changes = DiffResources(old, next, v => v.Name, v => v.External, IsSameVolume, _ => removesVolumes
             ? (PlannedChangeType.Remove, "its data is deleted")
             : (PlannedChangeType.None, "kept with its data"));
-        var drifted = next.Select(v => (v.Name, Drift: NetworkAndVolumeDriftDetector.Of(before, v))).Where(v => v.Drift.Count > 0).ToDictionary();
-        return [.. changes.SelectMany(c => ExpandSlots(c, before, after)).Select(c => DescribeData(c, before, after) ?? AsFound(AsMade(c, before, drifted), before, after))];
+        var drifted = next.Select(v => (v.Name, Drift: NetworkAndVolumeDriftDetector.Detect(before, v))).Where(v => v.Drift.Count > 0).ToDictionary();
+        return [.. changes.SelectMany(c => ExpandSlots(c, before, after)).Select(c => DescribeData(c, before, after) ?? AsFound(WithDrift(c, before, drifted), before, after))];
     }
 
     private static IEnumerable<PlannedResourceChange> ExpandSlots(PlannedResourceChange change, Snapshot before, Snapshot after) =>
@@ -141,13 +141,13 @@ internal static class StackStateDiffBuilder
     private static string DescribeExisting(Volume volume, List<Node> found, Snapshot before)
     {
         var foreign = found.Exists(node => node.ForeignVolumes.Contains(volume.Name)) ? ", which was not created by Gantry and is never removed" : "";
-        var drift = NetworkAndVolumeDriftDetector.Of(before, volume.Spec) is { Count: > 0 } differences ? $"; it {NetworkAndVolumeDriftDetector.Note(before, differences)}" : "";
+        var drift = NetworkAndVolumeDriftDetector.Detect(before, volume.Spec) is { Count: > 0 } differences ? $"; it {NetworkAndVolumeDriftDetector.DescribeDrift(before, differences)}" : "";
         return $"uses the existing volume on {string.Join(", ", found.Select(n => n.Name).Order(StringComparer.Ordinal))}{foreign}{drift}";
     }
 
-    private static PlannedResourceChange AsMade(PlannedResourceChange change, Snapshot before, Dictionary<string, IReadOnlyDictionary<NodeId, string>> drifted) =>
+    private static PlannedResourceChange WithDrift(PlannedResourceChange change, Snapshot before, Dictionary<string, IReadOnlyDictionary<NodeId, string>> drifted) =>
         drifted.GetValueOrDefault(change.Name) is { } drift
-            ? new PlannedResourceChange(change.Name, PlannedChangeType.None, NetworkAndVolumeDriftDetector.Note(before, drift))
+            ? new PlannedResourceChange(change.Name, PlannedChangeType.None, NetworkAndVolumeDriftDetector.DescribeDrift(before, drift))
             : change;
 
     /// <summary>
@@ -180,14 +180,14 @@ internal static class StackStateDiffBuilder
             ? [.. uses.SelectMany(use => state.GetSlots(use.Service)).Select(slot => slot.Node).OfType<NodeId>().Distinct()]
             : null;
 
-    private static StackRevision? SpecsOf(Snapshot state, string stack) =>
+    private static StackRevision? FindCurrentRevision(Snapshot state, string stack) =>
         state.FindStack(stack) is { } found ? state.FindStackRevision(stack, found.AppliedRevision) : null;
 
-    private static bool SameNetwork(NetworkSpec one, NetworkSpec other) => Model.Wire.JsonWithoutDefaults.Write(one) == Model.Wire.JsonWithoutDefaults.Write(other);
+    private static bool IsSameNetwork(NetworkSpec one, NetworkSpec other) => Model.Wire.JsonWithoutDefaults.Write(one) == Model.Wire.JsonWithoutDefaults.Write(other);
 
-    private static bool SameVolume(VolumeSpec one, VolumeSpec other) => Model.Wire.JsonWithoutDefaults.Write(one) == Model.Wire.JsonWithoutDefaults.Write(other);
+    private static bool IsSameVolume(VolumeSpec one, VolumeSpec other) => Model.Wire.JsonWithoutDefaults.Write(one) == Model.Wire.JsonWithoutDefaults.Write(other);
 
-    private static IEnumerable<PlannedResourceChange> Resources<T>(
+    private static IEnumerable<PlannedResourceChange> DiffResources<T>(
         IReadOnlyList<T> old,
         IReadOnlyList<T> next,
         Func<T, string> nameOf,

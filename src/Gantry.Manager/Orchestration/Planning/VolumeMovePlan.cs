@@ -86,7 +86,7 @@ internal sealed class VolumeMovePlan
         [
             .. from use in services
                let task = new ServiceTask(default, use.Service.Id, use.Service.Stack, use.Service.Name, use.Slot, use.Service.Revision, _source.Id, DesiredTaskState.Running, new(TaskState.Pending, now), now)
-               from rejection in PendingTaskScheduler.Survey(_state, task, now)?.Refusals ?? []
+               from rejection in PendingTaskScheduler.RankNodes(_state, task, now)?.Refusals ?? []
                where rejection.Filter != NodeFilterKind.Volume && (rejection.Filter != NodeFilterKind.Affinity || services.Count == 1)
                select (use.Service.FullName, rejection),
         ];

@@ -17,20 +17,20 @@ internal static class WorkerSimulator
         {
             var answers = task.NodeId is { } node && tx.State.Find(node) is { State: NodeState.Ready };
             if (answers && task.State >= TaskState.Assigned && !task.Observed.IsContainerGone)
-                tx.Put(Obeyed(tx.State, task, now));
+                tx.Put(AdvanceTask(tx.State, task, now));
         }
 
         foreach (var volume in tx.State.Volumes.Where(v => v.IsRemoved && v.Nodes.Count > 0).ToList().TakeWhile(_ => !tx.IsFull))
             tx.Put(volume with { Nodes = [] });
     }
 
-    private static ServiceTask Obeyed(Snapshot state, ServiceTask task, DateTimeOffset now) => task switch
+    private static ServiceTask AdvanceTask(Snapshot state, ServiceTask task, DateTimeOffset now) => task switch
     {
         { HasEnded: true, Desired: DesiredTaskState.Remove } => task with { Observed = task.Observed with { IsContainerGone = true } },
         { HasEnded: true } => task,
         { Desired: DesiredTaskState.Ready, State: < TaskState.Ready } => task with { Observed = new ObservedTaskStatus(TaskState.Ready, now) },
         { Desired: DesiredTaskState.Running } => Run(state, task, now),
-        { Desired: DesiredTaskState.Shutdown or DesiredTaskState.Remove } => Ended(task, TaskState.Shutdown, now) with
+        { Desired: DesiredTaskState.Shutdown or DesiredTaskState.Remove } => EndTask(task, TaskState.Shutdown, now) with
         {
             Observed = new ObservedTaskStatus(TaskState.Shutdown, now) { IsContainerGone = task.Desired == DesiredTaskState.Remove },
         },
@@ -40,7 +40,7 @@ internal static class WorkerSimulator
     private static ServiceTask Run(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         if (task.Run is not null || IsWaitedForToComplete(state, task))
-            return Ended(task, TaskState.Complete, now);
+            return EndTask(task, TaskState.Complete, now);
 
         var health = HasCheck(state.FindRevision(task.ServiceId, task.Revision)?.Container) ? TaskHealth.Healthy : TaskHealth.None;
         return task.IsInService ? task : task with
@@ -50,13 +50,13 @@ internal static class WorkerSimulator
         };
     }
 
-    private static ServiceTask Ended(ServiceTask task, TaskState end, DateTimeOffset now) =>
+    private static ServiceTask EndTask(ServiceTask task, TaskState end, DateTimeOffset now) =>
         task with { Observed = task.Observed with { State = end, ExitCode = 0 }, EndedAt = now };
 
     // Jobs that other services wait for must complete, or the plan would stop where the real deploy does not.
     private static bool IsWaitedForToComplete(Snapshot state, ServiceTask task) =>
         state.Find(task.ServiceId)?.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure &&
-        state.ServicesOf(task.Stack).Any(s => s.Spec.DependsOn.Any(d =>
+        state.GetServices(task.Stack).Any(s => s.Spec.DependsOn.Any(d =>
             d.Service == task.Service && d.Condition == DependencyCondition.CompletedSuccessfully));
 
     private static bool HasCheck(ContainerSpec? container) =>

@@ -11,16 +11,16 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// </summary>
 internal sealed class DisruptionBudget(Snapshot state, Service service)
 {
-    private readonly Dictionary<int, int> _inService = state.TasksOf(service.Id).Where(t => t.IsInService).CountBy(t => t.Slot).ToDictionary();
-    private readonly bool _isBoundless = MostOut(service) == int.MaxValue || HasNowhereToGo(state);
-    private int _slotsOut = SlotsOut(state, service).Count();
+    private readonly Dictionary<int, int> _inService = state.GetTasks(service.Id).Where(t => t.IsInService).CountBy(t => t.Slot).ToDictionary();
+    private readonly bool _isBoundless = GetMaxUnavailable(service) == int.MaxValue || HasNowhereToGo(state);
+    private int _slotsOut = GetUnavailableSlots(state, service).Count();
 
-    public static int MostOut(Service service) => service.UpdatePolicy.Parallelism is > 0 and var most ? most : int.MaxValue;
+    public static int GetMaxUnavailable(Service service) => service.UpdatePolicy.Parallelism is > 0 and var most ? most : int.MaxValue;
 
     /// <summary>Slots that have no task in service.</summary>
-    public static IEnumerable<int> SlotsOut(Snapshot state, Service service)
+    public static IEnumerable<int> GetUnavailableSlots(Snapshot state, Service service)
     {
-        var serving = state.TasksOf(service.Id).Where(t => t.IsInService).Select(t => t.Slot).ToHashSet();
+        var serving = state.GetTasks(service.Id).Where(t => t.IsInService).Select(t => t.Slot).ToHashSet();
         return Enumerable.Range(1, service.WantedReplicas).Where(slot => !serving.Contains(slot));
     }
 
@@ -28,12 +28,12 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
     public static bool HasNowhereToGo(Snapshot state) => state.Nodes.All(n => n.Availability == NodeAvailability.Drain);
 
     /// <summary>Whether the task may be stopped now. If so, it counts as stopped from then on.</summary>
-    public bool LetsStop(ServiceTask task)
+    public bool TryReserveStop(ServiceTask task)
     {
         if (!task.IsInService)
             return true;
         var others = _inService.GetValueOrDefault(task.Slot) - 1;
-        if (others <= 0 && !_isBoundless && _slotsOut >= MostOut(service))
+        if (others <= 0 && !_isBoundless && _slotsOut >= GetMaxUnavailable(service))
             return false;
         _inService[task.Slot] = others;
         _slotsOut += others <= 0 ? 1 : 0;

@@ -22,7 +22,7 @@ internal static class NodeRangeReconciler
     private static void AssignNewRange(ReconcileContext context, Node node)
     {
         var tx = context.Tx;
-        foreach (var task in tx.State.TasksOn(node.Id).Where(task => task.IsLive).TakeWhile(_ => !tx.IsFull))
+        foreach (var task in tx.State.GetTasksOnNode(node.Id).Where(task => task.IsLive).TakeWhile(_ => !tx.IsFull))
             context.Stop(task);
         var networks = tx.State.Networks.Where(network => network.Spec.Subnet is null && network.Subnets.ContainsKey(node.Id));
         foreach (var network in networks.TakeWhile(_ => !tx.IsFull))
@@ -30,7 +30,7 @@ internal static class NodeRangeReconciler
         if (tx.IsFull)
             return;
 
-        tx.Put(node with { Index = tx.State.FreeNodeIndex() });
+        tx.Put(node with { Index = tx.State.FindFreeNodeIndex() });
         var message = $"Node {node.Name} had the same address range as another node. It gets a new one, and its tasks are replaced.";
         tx.AddEvent(new ClusterEvent(context.Now, EventType.NodeRangeChanged, message) { NodeId = node.Id });
     }

@@ -29,8 +29,8 @@ internal sealed class ReconcileSchedule
     /// </summary>
     public (IReadOnlySet<string> Stacks, IReadOnlySet<ServiceId> Services) TakeDue(DateTimeOffset now)
     {
-        var stacks = new SortedSet<string>(Take(_stacks, now), StringComparer.Ordinal);
-        var services = new SortedSet<ServiceId>(Take(_services, now));
+        var stacks = new SortedSet<string>(RemoveDue(_stacks, now), StringComparer.Ordinal);
+        var services = new SortedSet<ServiceId>(RemoveDue(_services, now));
         Next = _services.Values.Concat(_stacks.Values).Select(due => (DateTimeOffset?)due).Min();
         return (stacks, services);
     }
@@ -43,7 +43,7 @@ internal sealed class ReconcileSchedule
         Next = Next is { } next && next <= due ? next : due;
     }
 
-    private static List<TKey> Take<TKey>(Dictionary<TKey, DateTimeOffset> noted, DateTimeOffset now)
+    private static List<TKey> RemoveDue<TKey>(Dictionary<TKey, DateTimeOffset> noted, DateTimeOffset now)
         where TKey : notnull
     {
         var due = noted.Where(n => n.Value <= now).Select(n => n.Key).ToList();

@@ -12,7 +12,7 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 internal static class ServiceStartPrerequisiteCheck
 {
     /// <returns>What it is waiting for, for display; null when it may start.</returns>
-    public static string? Waiting(Snapshot state, Service service)
+    public static string? GetWaitReason(Snapshot state, Service service)
     {
         if (service.PortProblem is { } problem)
             return $"waiting for a port: {problem.TrimEnd('.')}";
@@ -26,23 +26,23 @@ internal static class ServiceStartPrerequisiteCheck
                 continue;
             }
 
-            if (Lacking(state, service, other, dependency.Condition) is { } lacking)
+            if (DescribeUnmetCondition(state, service, other, dependency.Condition) is { } lacking)
                 return lacking;
         }
 
-        return ReleaseHold.FindJob(state, service) is { } job ? Incomplete(state, job) : ExclusiveResourceHandover.Waiting(state, service);
+        return ReleaseHold.FindJob(state, service) is { } job ? DescribeIncompleteJob(state, job) : ExclusiveResourceHandover.GetWaitReason(state, service);
     }
 
     /// <summary>Whether a task of the version before an update may start. The stack's jobs belong to the new one.</summary>
-    public static bool MayRefill(Snapshot state, Service previous) => previous.Spec.DependsOn.All(dependency =>
+    public static bool CanRefill(Snapshot state, Service previous) => previous.Spec.DependsOn.All(dependency =>
         dependency.Condition == DependencyCondition.CompletedSuccessfully
         || state.FindService(previous.Stack, dependency.Service) is not { IsRemoved: false } other
-        || Lacking(state, previous, other, dependency.Condition) is null);
+        || DescribeUnmetCondition(state, previous, other, dependency.Condition) is null);
 
-    private static string? Lacking(Snapshot state, Service service, Service other, DependencyCondition condition)
+    private static string? DescribeUnmetCondition(Snapshot state, Service service, Service other, DependencyCondition condition)
     {
         if (other.Spec.Mode.IsJob && condition == DependencyCondition.CompletedSuccessfully)
-            return other.WantedReplicas == 0 ? null : Incomplete(state, other);
+            return other.WantedReplicas == 0 ? null : DescribeIncompleteJob(state, other);
         var tasks = FindDecidingTasks(state, service, other, condition).ToList();
         var wanted = other.Spec.Mode.IsGlobal ? Math.Max(1, tasks.Where(t => t.IsLive).DistinctBy(t => t.NodeId).Count()) : other.WantedReplicas;
         if (wanted == 0)
@@ -52,23 +52,23 @@ internal static class ServiceStartPrerequisiteCheck
         {
             DependencyCondition.Started => tasks.Any(HasStarted),
             DependencyCondition.Healthy => tasks.Count(t => t.IsInService) >= wanted,
-            DependencyCondition.CompletedSuccessfully => Completed(tasks) >= wanted,
+            DependencyCondition.CompletedSuccessfully => CountCompleted(tasks) >= wanted,
             DependencyCondition.Unrecognized => false,
             _ => throw new ArgumentOutOfRangeException(nameof(condition), condition, "No such condition."),
         };
-        return isEnough ? null : Words(state, other, tasks, condition);
+        return isEnough ? null : DescribeDependencyState(state, other, tasks, condition);
     }
 
     // A version that has run already need not wait for the end of the other's update, which may be a canary of days.
     private static IEnumerable<ServiceTask> FindDecidingTasks(Snapshot state, Service service, Service other, DependencyCondition condition) =>
         condition != DependencyCondition.CompletedSuccessfully && (other.Rollout is not null || other.IsHalted) && HasRun(state, service)
-            ? state.TasksOf(other.Id).Where(t => t.IsLive)
-            : SlotTasks.CurrentTasks(state, other);
+            ? state.GetTasks(other.Id).Where(t => t.IsLive)
+            : SlotTasks.GetCurrentTasks(state, other);
 
     private static bool HasRun(Snapshot state, Service service) =>
-        service.Rollout is null && state.TasksOf(service.Id).Any(t => t.Revision == service.Revision && t.InServiceSince is not null);
+        service.Rollout is null && state.GetTasks(service.Id).Any(t => t.Revision == service.Revision && t.InServiceSince is not null);
 
-    private static string? Incomplete(Snapshot state, Service job) => JobRunQueries.Deciding(state, job) switch
+    private static string? DescribeIncompleteJob(Snapshot state, Service job) => JobRunQueries.FindDecidingRun(state, job) switch
     {
         { State: JobRunState.Succeeded } or { Trigger: JobTrigger.Rollback } => null,
         { Reason: { } reason } run => $"waiting for {job.Name} to complete: run {run.Number} is {run.State.ToString().ToLowerInvariant()} ({reason.TrimEnd('.')})",
@@ -81,15 +81,15 @@ internal static class ServiceStartPrerequisiteCheck
     private static bool HasStarted(ServiceTask task) =>
         !task.IsStopRequested && (task.State is TaskState.Running or TaskState.Complete || task.Observed.StartedAt is not null);
 
-    private static int Completed(List<ServiceTask> tasks) =>
+    private static int CountCompleted(List<ServiceTask> tasks) =>
         tasks.Where(t => t is { HasCompleted: true, IsStopRequested: false }).Select(t => t.Slot).Distinct().Count();
 
-    private static string Words(Snapshot state, Service other, List<ServiceTask> tasks, DependencyCondition condition)
+    private static string DescribeDependencyState(Snapshot state, Service other, List<ServiceTask> tasks, DependencyCondition condition)
     {
         var newest = tasks.MaxBy(t => t.CreatedAt);
-        var now = newest is null ? "has no task yet" : $"is {newest.State.Word()}";
-        if (newest is not null && NodeLossTracker.UnheardOn(state, newest) is { } silent)
-            now = $"was {newest.State.Word()} on node {silent.Name}, which is unreachable";
+        var now = newest is null ? "has no task yet" : $"is {newest.State.ToDisplayString()}";
+        if (newest is not null && NodeLossTracker.FindUnreachableNode(state, newest) is { } silent)
+            now = $"was {newest.State.ToDisplayString()} on node {silent.Name}, which is unreachable";
         if (newest is { HasEnded: true })
             now += $" ({newest.Observed.Reason.TrimEnd('.')})";
         return condition switch

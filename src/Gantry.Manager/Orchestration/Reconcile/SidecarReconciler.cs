@@ -13,9 +13,9 @@ internal static class SidecarReconciler
 
     /// <summary>The running task of the same slot, or on the same node for global services. Null while there is none, and for a service that is no sidecar.</summary>
     /// <remarks>Reads the state only for sidecars: a snapshot after each new task made a service with many of them slow to create.</remarks>
-    public static ServiceTask? HostOf(ReconcileContext context, Service service, SlotTasks slot) =>
+    public static ServiceTask? FindHostTask(ReconcileContext context, Service service, SlotTasks slot) =>
         service.Spec.Container.SidecarOf is { } name && context.Tx.State.FindService(service.Stack, name) is { IsRemoved: false } host
-            ? context.Tx.State.TasksOf(host.Id).Where(t => t is { IsLive: true, State: TaskState.Running } && t.Slot == slot.Slot && (slot.Node is null || t.NodeId == slot.Node)).MaxBy(t => (t.Revision == host.Revision, t.CreatedAt))
+            ? context.Tx.State.GetTasks(host.Id).Where(t => t is { IsLive: true, State: TaskState.Running } && t.Slot == slot.Slot && (slot.Node is null || t.NodeId == slot.Node)).MaxBy(t => (t.Revision == host.Revision, t.CreatedAt))
             : null;
 
     /// <summary>Stops tasks whose host task has gone: they have lost its network, or would keep its volumes from being removed.</summary>
@@ -25,7 +25,7 @@ internal static class SidecarReconciler
     {
         foreach (var task in slot.Tasks.Where(t => t.IsLive && !(t.HostTask is { } id && context.Tx.Find(id) is { IsLive: true })).ToList())
             context.Stop(task);
-        now = slot.In(context, service.Id);
-        return HostOf(context, service, slot) is not null;
+        now = slot.Reload(context, service.Id);
+        return FindHostTask(context, service, slot) is not null;
     }
 }

@@ -11,15 +11,15 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTask> Tasks)
 {
     /// <summary>The live task of the service's current revision.</summary>
-    public ServiceTask? Current(int revision) => Tasks.LastOrDefault(t => t.IsLive && t.Revision == revision);
+    public ServiceTask? FindCurrent(int revision) => Tasks.LastOrDefault(t => t.IsLive && t.Revision == revision);
 
     /// <summary>The live task of an earlier revision.</summary>
-    public ServiceTask? Old(int revision) => Tasks.LastOrDefault(t => t.IsLive && t.Revision != revision);
+    public ServiceTask? FindOld(int revision) => Tasks.LastOrDefault(t => t.IsLive && t.Revision != revision);
 
     public bool HasLive => Tasks.Any(t => t.IsLive);
 
     /// <summary>Whether the process of another task of the slot may still be running.</summary>
-    public bool IsHeldBeside(ServiceTask task) => Tasks.Any(t => t.Id != task.Id && !t.IsOver);
+    public bool HasOtherActiveTask(ServiceTask task) => Tasks.Any(t => t.Id != task.Id && !t.IsOver);
 
     /// <summary>
     /// The task whose end decides what follows. Replacements that were stopped before they started do not count: their
@@ -31,10 +31,10 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
     /// The tasks of the service's current revision, without those that ended before the service had another revision for a
     /// while: a job that completed then runs again, and must be waited for again.
     /// </summary>
-    public static IEnumerable<ServiceTask> CurrentTasks(Snapshot state, Service service) =>
-        Of(state, service).SelectMany(slot => slot.CurrentTasks(service.Revision));
+    public static IEnumerable<ServiceTask> GetCurrentTasks(Snapshot state, Service service) =>
+        ListForService(state, service).SelectMany(slot => slot.GetCurrentTasks(service.Revision));
 
-    private IEnumerable<ServiceTask> CurrentTasks(int revision)
+    private IEnumerable<ServiceTask> GetCurrentTasks(int revision)
     {
         var since = 0;
         for (var at = 0; at < Tasks.Count; at++)
@@ -50,13 +50,13 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
         task is { State: TaskState.Shutdown, IsStopRequested: true, Observed.StartedAt: null, InServiceSince: null };
 
     /// <summary>All slots of a service that have tasks, in order.</summary>
-    public static IReadOnlyList<SlotTasks> Of(Snapshot state, Service service) =>
+    public static IReadOnlyList<SlotTasks> ListForService(Snapshot state, Service service) =>
         service.Spec.Mode.IsGlobal
-            ? [.. state.TasksOf(service.Id).GroupBy(t => t.NodeId).OrderBy(g => g.Key).Select(g => new SlotTasks(0, g.Key, Ordered([.. g])))]
-            : BySlot(state.TasksOf(service.Id));
+            ? [.. state.GetTasks(service.Id).GroupBy(t => t.NodeId).OrderBy(g => g.Key).Select(g => new SlotTasks(0, g.Key, OrderByAge([.. g])))]
+            : GroupBySlot(state.GetTasks(service.Id));
 
     // The tasks are ordered by slot.
-    private static List<SlotTasks> BySlot(IEnumerable<ServiceTask> tasks)
+    private static List<SlotTasks> GroupBySlot(IEnumerable<ServiceTask> tasks)
     {
         var slots = new List<SlotTasks>();
         var slot = new List<ServiceTask>(1);
@@ -64,7 +64,7 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
         {
             if (slot.Count > 0 && slot[0].Slot != task.Slot)
             {
-                slots.Add(new SlotTasks(slot[0].Slot, null, Ordered(slot)));
+                slots.Add(new SlotTasks(slot[0].Slot, null, OrderByAge(slot)));
                 slot = new List<ServiceTask>(1);
             }
 
@@ -72,23 +72,23 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
         }
 
         if (slot.Count > 0)
-            slots.Add(new SlotTasks(slot[0].Slot, null, Ordered(slot)));
+            slots.Add(new SlotTasks(slot[0].Slot, null, OrderByAge(slot)));
         return slots;
     }
 
     /// <summary>The current state of the same slot.</summary>
-    public SlotTasks In(ReconcileContext context, ServiceId service) => this with
+    public SlotTasks Reload(ReconcileContext context, ServiceId service) => this with
     {
-        Tasks = Ordered([.. Tasks.Select(t => t.Id).Union(context.Created.GetValueOrDefault((service, Slot, Node)) ?? []).Select(context.Tx.Find).OfType<ServiceTask>()]),
+        Tasks = OrderByAge([.. Tasks.Select(t => t.Id).Union(context.Created.GetValueOrDefault((service, Slot, Node)) ?? []).Select(context.Tx.Find).OfType<ServiceTask>()]),
     };
 
     /// <param name="tasks">In any order.</param>
-    public static SlotTasks Ordered(int slot, NodeId? node, List<ServiceTask> tasks) => new(slot, node, Ordered(tasks));
+    public static SlotTasks OrderByAge(int slot, NodeId? node, List<ServiceTask> tasks) => new(slot, node, OrderByAge(tasks));
 
     /// <summary>The same slot including a task that was just created for it.</summary>
     public SlotTasks With(ServiceTask made) => this with { Tasks = [.. Tasks, made] };
 
     // Tasks of one commit have the same time: the later one has the higher revision or restart count.
-    private static List<ServiceTask> Ordered(List<ServiceTask> tasks) =>
+    private static List<ServiceTask> OrderByAge(List<ServiceTask> tasks) =>
         tasks.Count < 2 ? tasks : [.. tasks.OrderBy(t => t.CreatedAt).ThenBy(t => t.Revision).ThenBy(t => t.RestartCount).ThenBy(t => t.Id)];
 }

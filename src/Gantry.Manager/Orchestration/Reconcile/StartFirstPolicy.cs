@@ -14,7 +14,7 @@ internal static class StartFirstPolicy
 {
     public static bool IsSafe(Service service) =>
         service.Spec.Mode == ServiceMode.Replicated
-        && (service.WantedReplicas > 1 || StartsFirst(service))
+        && (service.WantedReplicas > 1 || ShouldStartFirst(service))
         && service.Spec.NodeLoss is not { Keeps: true }
         && StorageSharing.FindExclusiveReason(service) is null;
 
@@ -23,17 +23,17 @@ internal static class StartFirstPolicy
     /// replica writes to can only be held by one of them. If the file names no order, neither do they share other data, a job, or
     /// the node of a global service.
     /// </summary>
-    public static bool StartsFirst(Service service) =>
+    public static bool ShouldStartFirst(Service service) =>
         !SidecarReconciler.IsOne(service) && !ExclusiveResourceHandover.HasAny(service.Container) && StorageSharing.FindExclusiveReason(service) is null
         && (service.UpdatePolicy.Order is { } order
             ? order == UpdateOrder.StartFirst
-            : service.Spec is { Mode: ServiceMode.Replicated, Restart.Condition: RestartCondition.Any } && StopsFirstBecause(service) is null);
+            : service.Spec is { Mode: ServiceMode.Replicated, Restart.Condition: RestartCondition.Any } && GetStopFirstReason(service) is null);
 
     /// <returns>
     /// Why each slot is out of service while it is updated although the file does not ask for that, for display;
     /// otherwise null.
     /// </returns>
-    public static string? StopsFirstBecause(Service service)
+    public static string? GetStopFirstReason(Service service)
     {
         if (service.UpdatePolicy.Order is { } order)
             return order == UpdateOrder.StartFirst ? StorageSharing.FindExclusiveReason(service) : null;
@@ -54,9 +54,9 @@ internal static class StartFirstPolicy
             : null;
 
     /// <summary>As above, for one new task: its node must have the memory for both, unless the file asks for it.</summary>
-    public static bool StartsFirst(Snapshot state, Service service, ServiceTask next) =>
-        StartsFirst(service) && (service.UpdatePolicy.Order is not null || next.NodeId is not { } id || state.Find(id) is not { } node
-            || next.Reservation.MemoryBytes == 0 || state.HeldOn(id).MemoryBytes <= node.Facts.MemoryBytes);
+    public static bool ShouldStartFirst(Snapshot state, Service service, ServiceTask next) =>
+        ShouldStartFirst(service) && (service.UpdatePolicy.Order is not null || next.NodeId is not { } id || state.Find(id) is not { } node
+            || next.Reservation.MemoryBytes == 0 || state.GetReservedResources(id).MemoryBytes <= node.Facts.MemoryBytes);
 
     /// <summary>Whether the replacement has progressed far enough for the old task to stop.</summary>
     public static bool IsReady(Service service, ServiceTask successor) =>

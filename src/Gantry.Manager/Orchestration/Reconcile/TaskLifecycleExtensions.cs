@@ -12,12 +12,12 @@ internal static class TaskLifecycleExtensions
     {
         /// <param name="notBefore">See <see cref="ServiceTask.NotBefore"/>, as with the others.</param>
         /// <param name="run">The run of a job, which keeps its revision when the service gets a new one.</param>
-        public ServiceTask MakeTask(
+        public ServiceTask CreateTask(
             Service service, SlotTasks slot, DesiredTaskState desired, DateTimeOffset? notBefore = null, int restartCount = 0, bool isCrashLooping = false, JobRun? run = null)
         {
-            var host = SidecarReconciler.HostOf(context, service, slot);
+            var host = SidecarReconciler.FindHostTask(context, service, slot);
             var task = new ServiceTask(
-                context.Ids.NextTask(),
+                context.Ids.CreateTaskId(),
                 service.Id,
                 service.Stack,
                 service.Name,
@@ -57,7 +57,7 @@ internal static class TaskLifecycleExtensions
         }
 
         /// <summary>Describes which task failed, where and why. The node is omitted in a single-node cluster.</summary>
-        public string FailureOf(ServiceTask task)
+        public string DescribeFailure(ServiceTask task)
         {
             var state = context.Tx.State;
             var place = state.Nodes.Skip(1).Any() && task.NodeId is { } id && state.Find(id) is { } node ? $" on node {node.Name}" : "";

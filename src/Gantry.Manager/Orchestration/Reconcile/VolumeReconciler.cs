@@ -24,7 +24,7 @@ internal static class VolumeReconciler
         var reported = before.Nodes.SelectMany(n => n.VolumeCopies).Where(c => c.Service is not null).ToLookup(c => c.Service);
         var names = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var service in services.Select(before.Find).OfType<Service>().Where(s => !s.IsRemoved).TakeWhile(_ => !tx.IsFull))
-            names.UnionWith(CreateRecords(tx, LearnImageVolumes(tx, service, reported)));
+            names.UnionWith(CreateRecords(tx, RecordImageVolumes(tx, service, reported)));
         if (isEverything)
             names.UnionWith(tx.State.Volumes.Select(v => v.Name));
         if (names.Count == 0 || tx.IsFull)
@@ -40,19 +40,19 @@ internal static class VolumeReconciler
 
     private static ILookup<string, VolumeHolder> FindHolders(Snapshot state, List<Service> services) => (
         from service in services
-        where state.RevisionsOf(service.Id).Any(r => service.GetVolumes(r.Container).Any())
-        from task in state.TasksOf(service.Id)
+        where state.GetRevisions(service.Id).Any(r => service.GetVolumes(r.Container).Any())
+        from task in state.GetTasks(service.Id)
         where task is { HoldsResources: true, IsLive: true } && state.Find(task.NodeId!.Value) is not null
         from name in state.FindRevision(service.Id, task.Revision) is { } revision ? service.GetVolumes(revision.Container) : []
         select (Name: VolumeNameTemplate.Expand(name, task.Slot, task.NodeId), Holder: new VolumeHolder(service, task, VolumeNameTemplate.IsTemplate(name))))
         .ToLookup(held => held.Name, held => held.Holder);
 
     // Only a node that has the image knows its volumes. A path is forgotten when none of its data is left or expected.
-    private static Service LearnImageVolumes(Transaction tx, Service service, ILookup<string?, VolumeCopy> reported)
+    private static Service RecordImageVolumes(Transaction tx, Service service, ILookup<string?, VolumeCopy> reported)
     {
         if (service.ImageVolumePaths.Count == 0 && (reported.Count == 0 || !reported.Contains(service.FullName)))
             return service;
-        var expected = service.ImageVolumePaths.Where(path => tx.State.VolumesOf(service.Stack).Any(v =>
+        var expected = service.ImageVolumePaths.Where(path => tx.State.GetVolumes(service.Stack).Any(v =>
             v.Homes.Any(home => home.State != VolumeHomeState.New) && VolumeNameTemplate.Matches(AnonymousVolume.GetNameTemplate(service.FullName, path), v.Name)));
         List<string> paths = [.. reported[service.FullName].Select(c => c.Path).OfType<string>().Union(expected).Order(StringComparer.Ordinal)];
         if (paths.SequenceEqual(service.ImageVolumePaths))
@@ -71,7 +71,7 @@ internal static class VolumeReconciler
 
         // A volume without a record was shared by a stack that has been removed since.
         var state = tx.State;
-        var declared = container.VolumeNames().Select(name => state.FindVolume(name) ?? new Volume(null, new VolumeSpec(name, External: true), []));
+        var declared = container.GetVolumeNames().Select(name => state.FindVolume(name) ?? new Volume(null, new VolumeSpec(name, External: true), []));
         var anonymous = service.GetAnonymousPaths(container).Select(path => new Volume(service.Stack, AnonymousVolume.CreateSpec(service.Stack, service.Name, container, path), []));
         var wanted = (from template in declared.Concat(anonymous)
                       from slot in VolumeNameTemplate.IsTemplate(template.Name) ? state.GetSlots(service).Where(s => s != default) : [default]

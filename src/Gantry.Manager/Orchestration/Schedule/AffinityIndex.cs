@@ -16,21 +16,21 @@ internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
     private ILookup<string, Service> _repelling = Nobody;
 
     /// <summary>Finds the services that affect where this service's tasks may run, with the location of their tasks.</summary>
-    public IReadOnlyList<ResolvedServiceAffinity> NeighboursOf(Service service)
+    public IReadOnlyList<ResolvedServiceAffinity> ResolveAffinities(Service service)
     {
         var placement = service.Spec.Placement;
-        var repelling = RepellingIn(service.Stack);
-        if (!Follows(service) && repelling.Count == 0)
+        var repelling = GetAntiAffinities(service.Stack);
+        if (!HasAffinities(service) && repelling.Count == 0)
             return [];
         var own = placement.Affinities.Select(a => ToNeighbour(service, a, AffinityKind.MustBe, a.Weight ?? 0))
             .Concat(placement.AntiAffinities.Select(a => ToNeighbour(service, a, AffinityKind.MustNotBe, -a.Weight ?? 0)));
         var mirrored = repelling[service.Name].Where(other => other.Id != service.Id)
-            .Select(other => new ResolvedServiceAffinity(other.FullName, AffinityKind.MustNotBeForIt, PresenceOf(other)));
+            .Select(other => new ResolvedServiceAffinity(other.FullName, AffinityKind.MustNotBeForIt, CountTasksByNode(other)));
         return [.. own, .. mirrored];
     }
 
     /// <summary>The service, preceded by the services that its placement depends on, recursively.</summary>
-    public IReadOnlyList<Service> LeadersFirst(Service service)
+    public IReadOnlyList<Service> GetPlacementOrder(Service service)
     {
         // Depth first with an explicit stack; if services prefer each other mutually, the requested one comes last.
         var seen = new HashSet<ServiceId>();
@@ -58,27 +58,27 @@ internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
         return ordered;
     }
 
-    public static bool Follows(Service service) => service.Spec.Placement is not { Affinities.Count: 0, AntiAffinities.Count: 0 };
+    public static bool HasAffinities(Service service) => service.Spec.Placement is not { Affinities.Count: 0, AntiAffinities.Count: 0 };
 
     private ResolvedServiceAffinity ToNeighbour(Service service, ServiceAffinity affinity, AffinityKind rule, int weight)
     {
         var other = state.FindService(service.Stack, affinity.Service);
         var name = other?.FullName ?? $"{service.Stack}_{affinity.Service}";
-        return new ResolvedServiceAffinity(name, affinity.Weight is null ? rule : AffinityKind.Weighs, other is null ? [] : PresenceOf(other)) { Weight = weight };
+        return new ResolvedServiceAffinity(name, affinity.Weight is null ? rule : AffinityKind.Weighs, other is null ? [] : CountTasksByNode(other)) { Weight = weight };
     }
 
-    private IReadOnlyList<TaskCountOnNode> PresenceOf(Service other) => TaskCountOnNode.Of(other, [.. state.TasksOf(other.Id)], now);
+    private IReadOnlyList<TaskCountOnNode> CountTasksByNode(Service other) => TaskCountOnNode.ListForService(other, [.. state.GetTasks(other.Id)], now);
 
     /// <summary>
     /// Services with a strict anti-affinity, by the name of the service that they exclude. Callers go stack by stack,
     /// so only the last stack is cached.
     /// </summary>
-    private ILookup<string, Service> RepellingIn(string stack)
+    private ILookup<string, Service> GetAntiAffinities(string stack)
     {
         if (_stack == stack)
             return _repelling;
         List<(string Service, Service By)>? pairs = null;
-        foreach (var service in state.ServicesOf(stack))
+        foreach (var service in state.GetServices(stack))
         {
             foreach (var other in service.IsRemoved ? [] : service.Spec.Placement.AntiAffinities)
             {

@@ -13,7 +13,7 @@ internal sealed class AffinityTaskCounts
         foreach (var neighbour in neighbours)
         {
             var tasks = new Dictionary<int, int>();
-            foreach (var (node, live, _) in set.TallyOf(neighbour.Service, neighbour.Present, neighbour.Present.Count).Entries)
+            foreach (var (node, live, _) in set.GetTaskCounts(neighbour.Service, neighbour.Present, neighbour.Present.Count).Entries)
             {
                 if (live > 0)
                     tasks[node] = live;
@@ -23,13 +23,13 @@ internal sealed class AffinityTaskCounts
         }
     }
 
-    public bool Admits(int node) => _counted.TrueForAll(neighbour => IsMet(neighbour.Of.Rule, neighbour.Tasks.ContainsKey(node)));
+    public bool Allows(int node) => _counted.TrueForAll(neighbour => IsMet(neighbour.Of.Rule, neighbour.Tasks.ContainsKey(node)));
 
     /// <summary>The sum of the weights of the affinities that apply to the node.</summary>
-    public int WeightOf(int node) => _counted.Sum(neighbour => neighbour.Tasks.ContainsKey(node) ? neighbour.Of.Weight : 0);
+    public int GetWeight(int node) => _counted.Sum(neighbour => neighbour.Tasks.ContainsKey(node) ? neighbour.Of.Weight : 0);
 
     /// <summary>The affinities that the node violates, with the number of such tasks there.</summary>
-    public IEnumerable<(ResolvedServiceAffinity Neighbour, int Tasks)> Broken(int node)
+    public IEnumerable<(ResolvedServiceAffinity Neighbour, int Tasks)> GetViolations(int node)
     {
         foreach (var (neighbour, tasks) in _counted)
         {

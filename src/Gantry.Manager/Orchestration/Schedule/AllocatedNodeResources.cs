@@ -13,14 +13,14 @@ internal sealed class AllocatedNodeResources(NodeId node, ResourceAmount held)
 
     public ResourceAmount Held { get; private set; } = held;
 
-    public void BeginAgain(ResourceAmount now) => (Held, _given) = (now, null);
+    public void Reset(ResourceAmount now) => (Held, _given) = (now, null);
 
     /// <summary>The resources released when <paramref name="replaced"/> end. Tasks on other nodes are ignored.</summary>
-    public ResourceAmount CreditOf(IReadOnlyList<PlacedTask> replaced)
+    public ResourceAmount GetReleased(IReadOnlyList<PlacedTask> replaced)
     {
         var credit = default(ResourceAmount);
         for (var i = 0; i < replaced.Count; i++)
-            credit += CreditOf(replaced[i]);
+            credit += GetReleased(replaced[i]);
         return credit;
     }
 
@@ -30,7 +30,7 @@ internal sealed class AllocatedNodeResources(NodeId node, ResourceAmount held)
         var beyond = need;
         for (var i = 0; i < replaced.Count; i++)
         {
-            var shared = ResourceAmount.Min(beyond, CreditOf(replaced[i])).AtLeastZero();
+            var shared = ResourceAmount.Min(beyond, GetReleased(replaced[i])).ClampToZero();
             if (shared == default)
                 continue;
             (_given ??= []).Add((replaced[i].Id, shared));
@@ -41,18 +41,18 @@ internal sealed class AllocatedNodeResources(NodeId node, ResourceAmount held)
         return beyond;
     }
 
-    private ResourceAmount CreditOf(PlacedTask task)
+    private ResourceAmount GetReleased(PlacedTask task)
     {
         if (task.Node != node)
             return default;
 
-        var credit = ResourceAmount.Of(task.Reservation, task.DiskBytes);
+        var credit = ResourceAmount.FromReservation(task.Reservation, task.DiskBytes);
         foreach (var (leaving, given) in _given ?? [])
         {
             if (leaving == task.Id)
                 credit -= given;
         }
 
-        return credit.AtLeastZero();
+        return credit.ClampToZero();
     }
 }

@@ -20,7 +20,7 @@ internal sealed class BestNodeSearch
         _set = set;
         _query = query;
         _groups = new EquivalentNodeGroups(set, query.SpreadMap, query.Preferences);
-        _leaves = LeavesOf(query.Strategy == SchedulingStrategy.RoundRobin ? query.Class.ByName : query.Class.ByRing);
+        _leaves = BuildLeaves(query.Strategy == SchedulingStrategy.RoundRobin ? query.Class.ByName : query.Class.ByRing);
         _branchTasks = new int[query.SpreadMap.BranchCount];
         for (var i = 0; i < query.Tally.Count; i++)
             CountBranches(query.Tally[i].Node, query.Tally[i].Tasks);
@@ -32,16 +32,16 @@ internal sealed class BestNodeSearch
     public int Find(PendingTask slot, ulong start)
     {
         if (slot.Replaces.Count == 0)
-            return Best(start);
+            return FindBest(start);
 
-        Suppose(slot, slot, -1);
-        var best = Best(start);
-        Suppose(slot, null, 1);
+        AdjustForReplacedTasks(slot, slot, -1);
+        var best = FindBest(start);
+        AdjustForReplacedTasks(slot, null, 1);
         return best;
     }
 
     /// <param name="movesOthers">The placement also affects which tasks other nodes can take.</param>
-    public void Placed(int node, bool movesOthers)
+    public void RecordPlacement(int node, bool movesOthers)
     {
         CountBranches(node, 1);
         if (movesOthers)
@@ -50,7 +50,7 @@ internal sealed class BestNodeSearch
             Evaluate(node, null);
     }
 
-    private TieBreakOrder[] LeavesOf(TieBreakOrder members)
+    private TieBreakOrder[] BuildLeaves(TieBreakOrder members)
     {
         if (_groups.Count == 1)
         {
@@ -65,7 +65,7 @@ internal sealed class BestNodeSearch
             (nodes[leaf], places[leaf]) = ([], []);
         for (var i = 0; i < members.Nodes.Length; i++)
         {
-            var leaf = _groups.Of(members.Nodes[i]);
+            var leaf = _groups.GetLeaf(members.Nodes[i]);
             _set.Scratch.PlaceOf[members.Nodes[i]] = nodes[leaf].Count;
             nodes[leaf].Add(members.Nodes[i]);
             places[leaf].Add(members.Places[i]);
@@ -78,11 +78,11 @@ internal sealed class BestNodeSearch
     {
         for (var leaf = 0; leaf < _leaves.Length; leaf++)
         {
-            var tree = _set.Scratch.TreeAt(leaf);
+            var tree = _set.Scratch.GetTree(leaf);
             var nodes = _leaves[leaf].Nodes;
             tree.Reset(nodes.Length);
             for (var place = 0; place < nodes.Length; place++)
-                tree.SetLeaf(place, KeyOf(nodes[place], null));
+                tree.SetLeaf(place, GetSortKey(nodes[place], null));
             tree.Build();
         }
     }
@@ -90,17 +90,17 @@ internal sealed class BestNodeSearch
     private void Evaluate(int node, PendingTask? slot)
     {
         if (_query.Class.Has(node))
-            _set.Scratch.TreeAt(_groups.Of(node)).Update(_set.Scratch.PlaceOf[node], KeyOf(node, slot));
+            _set.Scratch.GetTree(_groups.GetLeaf(node)).Update(_set.Scratch.PlaceOf[node], GetSortKey(node, slot));
     }
 
-    private ulong KeyOf(int node, PendingTask? slot)
+    private ulong GetSortKey(int node, PendingTask? slot)
     {
-        var candidate = _query.CandidateAt(node, slot);
-        return _query.Admits(candidate) ? NodeSortKey.Of(candidate) : TournamentTree.None;
+        var candidate = _query.GetCandidate(node, slot);
+        return _query.Accepts(candidate) ? NodeSortKey.Compute(candidate) : TournamentTree.None;
     }
 
     /// <summary>Re-evaluates the nodes of the replaced tasks from the perspective of <paramref name="seenBy"/>.</summary>
-    private void Suppose(PendingTask slot, PendingTask? seenBy, int sign)
+    private void AdjustForReplacedTasks(PendingTask slot, PendingTask? seenBy, int sign)
     {
         foreach (var task in slot.Replaces)
         {
@@ -108,36 +108,36 @@ internal sealed class BestNodeSearch
             if (node < 0)
                 continue;
             Evaluate(node, seenBy);
-            if (_query.Counts(task))
+            if (_query.IsCounted(task))
                 CountBranches(node, sign);
         }
     }
 
     private void CountBranches(int node, int tasks)
     {
-        foreach (var branch in _query.SpreadMap.PathOf(_query.SpreadMap.LeafOf(node)))
+        foreach (var branch in _query.SpreadMap.GetPath(_query.SpreadMap.GetLeaf(node)))
             _branchTasks[branch] += tasks;
     }
 
-    private int Best(ulong start)
+    private int FindBest(ulong start)
     {
         var best = -1;
         for (var leaf = 0; leaf < _leaves.Length; leaf++)
         {
-            if (_set.Scratch.TreeAt(leaf).Least != TournamentTree.None && (best < 0 || Precedes(leaf, best, start)))
+            if (_set.Scratch.GetTree(leaf).Least != TournamentTree.None && (best < 0 || IsBetter(leaf, best, start)))
                 best = leaf;
         }
 
-        return best < 0 ? -1 : _leaves[best].Nodes[PlaceIn(best, start)];
+        return best < 0 ? -1 : _leaves[best].Nodes[FindPosition(best, start)];
     }
 
-    private bool Precedes(int leaf, int other, ulong start)
+    private bool IsBetter(int leaf, int other, ulong start)
     {
-        var (key, otherKey) = (_set.Scratch.TreeAt(leaf).Least, _set.Scratch.TreeAt(other).Least);
+        var (key, otherKey) = (_set.Scratch.GetTree(leaf).Least, _set.Scratch.GetTree(other).Least);
         if ((key & NodeSortKey.Troubled) != (otherKey & NodeSortKey.Troubled))
             return key < otherKey;
 
-        var (path, otherPath) = (_groups.PathOf(leaf), _groups.PathOf(other));
+        var (path, otherPath) = (_groups.GetPath(leaf), _groups.GetPath(other));
         for (var level = 0; level < path.Length; level++)
         {
             var (tasks, otherTasks) = (_branchTasks[path[level]], _branchTasks[otherPath[level]]);
@@ -145,15 +145,15 @@ internal sealed class BestNodeSearch
                 return tasks < otherTasks;
         }
 
-        if (_groups.ScoreOf(leaf) != _groups.ScoreOf(other))
-            return _groups.ScoreOf(leaf) > _groups.ScoreOf(other);
+        if (_groups.GetScore(leaf) != _groups.GetScore(other))
+            return _groups.GetScore(leaf) > _groups.GetScore(other);
         if (key != otherKey)
             return key < otherKey;
-        var place = _leaves[leaf].Places[PlaceIn(leaf, start)];
-        var otherPlace = _leaves[other].Places[PlaceIn(other, start)];
-        return TieBreaker.Distance(start, place) < TieBreaker.Distance(start, otherPlace);
+        var place = _leaves[leaf].Places[FindPosition(leaf, start)];
+        var otherPlace = _leaves[other].Places[FindPosition(other, start)];
+        return TieBreaker.GetDistance(start, place) < TieBreaker.GetDistance(start, otherPlace);
     }
 
-    private int PlaceIn(int leaf, ulong start) =>
-        _set.Scratch.TreeAt(leaf).FirstLeast(_leaves[leaf].FirstFrom(start));
+    private int FindPosition(int leaf, ulong start) =>
+        _set.Scratch.GetTree(leaf).FindFirstMin(_leaves[leaf].FindFirstFrom(start));
 }

@@ -20,15 +20,15 @@ internal sealed class ComputedNodeClass
     {
         _set = set;
         Wants = new LoadIndependentNodeRequirements(placement, admitsFlapping);
-        _has = [.. set.Nodes.Select(node => Wants.AdmittedBy(node.Node))];
-        ByRing = TieBreakOrder.ByRing(set, Enumerable.Range(0, _has.Length).Where(Has));
+        _has = [.. set.Nodes.Select(node => Wants.AreMetBy(node.Node))];
+        ByRing = TieBreakOrder.CreateByRing(set, Enumerable.Range(0, _has.Length).Where(Has));
     }
 
     public LoadIndependentNodeRequirements Wants { get; }
 
     public TieBreakOrder ByRing { get; }
 
-    public TieBreakOrder ByName => _byName ??= TieBreakOrder.ByName(_set, _set.ByName.Where(Has));
+    public TieBreakOrder ByName => _byName ??= TieBreakOrder.CreateByName(_set, _set.ByName.Where(Has));
 
     public int Count => ByRing.Nodes.Length;
 
@@ -48,7 +48,7 @@ internal sealed class ComputedNodeClass
             for (var i = _seen; i < changes.Count; i++)
             {
                 if (Has(changes[i]))
-                    _byLoad.Update(_placeOf[changes[i]], _set.LoadKeyOf(changes[i]));
+                    _byLoad.Update(_placeOf[changes[i]], _set.GetLoadKey(changes[i]));
             }
         }
 
@@ -59,7 +59,7 @@ internal sealed class ComputedNodeClass
     public bool Has(int node) => _has[node];
 
     /// <summary>The position of a member in <see cref="ByRing"/>. Call <see cref="CatchUpByLoad"/> first.</summary>
-    public int PlaceOf(int node) => _placeOf![node]; // Created by the first CatchUpByLoad.
+    public int GetPosition(int node) => _placeOf![node]; // Created by the first CatchUpByLoad.
 
     private void FillByLoad()
     {
@@ -68,7 +68,7 @@ internal sealed class ComputedNodeClass
         for (var place = 0; place < Count; place++)
         {
             _placeOf[ByRing.Nodes[place]] = place;
-            _byLoad.SetLeaf(place, _set.LoadKeyOf(ByRing.Nodes[place]));
+            _byLoad.SetLeaf(place, _set.GetLoadKey(ByRing.Nodes[place]));
         }
 
         _byLoad.Build();
@@ -80,13 +80,13 @@ internal sealed class ComputedNodeClass
 /// <param name="Places">Ascending; the sort keys of <see cref="Nodes"/>.</param>
 internal sealed record TieBreakOrder(int[] Nodes, ulong[] Places)
 {
-    public static TieBreakOrder ByRing(SchedulingCycle set, IEnumerable<int> nodes) => Of(nodes, node => set.Nodes[node].RingPlace);
+    public static TieBreakOrder CreateByRing(SchedulingCycle set, IEnumerable<int> nodes) => Create(nodes, node => set.Nodes[node].RingPlace);
 
-    public static TieBreakOrder ByName(SchedulingCycle set, IEnumerable<int> nodes) =>
-        Of(nodes, node => (ulong)set.RankOf(node));
+    public static TieBreakOrder CreateByName(SchedulingCycle set, IEnumerable<int> nodes) =>
+        Create(nodes, node => (ulong)set.GetNameRank(node));
 
     /// <returns>The first member at or after <paramref name="start"/>, wrapping around.</returns>
-    public int FirstFrom(ulong start)
+    public int FindFirstFrom(ulong start)
     {
         var found = Array.BinarySearch(Places, start);
         if (found < 0)
@@ -96,7 +96,7 @@ internal sealed record TieBreakOrder(int[] Nodes, ulong[] Places)
         return found == Places.Length ? 0 : found;
     }
 
-    private static TieBreakOrder Of(IEnumerable<int> nodes, Func<int, ulong> placeOf)
+    private static TieBreakOrder Create(IEnumerable<int> nodes, Func<int, ulong> placeOf)
     {
         int[] members = [.. nodes];
         return new TieBreakOrder(members, [.. members.Select(placeOf)]);

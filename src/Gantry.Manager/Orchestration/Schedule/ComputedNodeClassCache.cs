@@ -12,7 +12,7 @@ internal sealed class ComputedNodeClassCache(SchedulingCycle set)
     private readonly Dictionary<string, ComputedNodeClass> _kept = new(StringComparer.Ordinal);
     private ComputedNodeClass? _everything;
 
-    public ComputedNodeClass For(Placement placement, bool admitsFlapping)
+    public ComputedNodeClass GetOrCreate(Placement placement, bool admitsFlapping)
     {
         // Rare enough to need no cache; at all other times the flag makes no difference.
         if (admitsFlapping && set.Nodes.Any(node => node.Node.SettledAt is not null))

@@ -19,7 +19,7 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
     /// What each task of a service reserves. Only NVIDIA GPUs are counted: nodes do not report how many other devices
     /// they have.
     /// </summary>
-    public static IReadOnlyList<DiscreteResource> Of(ServiceSpec service, ContainerSpec container)
+    public static IReadOnlyList<DiscreteResource> FromSpec(ServiceSpec service, ContainerSpec container)
     {
         if (service.GenericResources.Count == 0 && container.Devices is null)
             return [];
@@ -38,16 +38,16 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
     }
 
     /// <summary>Formats an amount: <c>2 GPUs</c>.</summary>
-    public string Words(long count) => IsGpu ? $"{count} {(count == 1 ? "GPU" : "GPUs")}" : $"{count} of {Kind}";
+    public string FormatAmount(long count) => IsGpu ? $"{count} {(count == 1 ? "GPU" : "GPUs")}" : $"{count} of {Kind}";
 
     /// <summary>Describes how to make a node provide that many.</summary>
     public string ToAdd(long count) =>
-        IsGpu ? $"add {Words(count)} with the NVIDIA driver" : $"add {Words(count)} to node-generic-resources in the Docker configuration";
+        IsGpu ? $"add {FormatAmount(count)} with the NVIDIA driver" : $"add {FormatAmount(count)} to node-generic-resources in the Docker configuration";
 
     /// <returns>Null when this node does not count them.</returns>
-    public long? CapacityOf(ReportedNodeProperties facts) => IsGpu ? facts.Gpus : facts.GenericResources[Kind];
+    public long? GetCapacity(ReportedNodeProperties facts) => IsGpu ? facts.Gpus : facts.GenericResources[Kind];
 
-    public long AmountOn(ReportedNodeProperties facts) => Count == All ? Math.Max(1, CapacityOf(facts) ?? 1) : Count;
+    public long GetRequiredAmount(ReportedNodeProperties facts) => Count == All ? Math.Max(1, GetCapacity(facts) ?? 1) : Count;
 
     public bool IsAlike(DiscreteResource other) => Kind == other.Kind && IsGpu == other.IsGpu;
 }

@@ -19,7 +19,7 @@ internal sealed class EquivalentNodeGroups
         var known = new Dictionary<(int Branch, int Score), int>();
         for (var node = 0; node < _leafOf.Length; node++)
         {
-            var (branch, score) = (map.LeafOf(node), preferences[node]);
+            var (branch, score) = (map.GetLeaf(node), preferences[node]);
             if (!known.TryGetValue((branch, score), out var leaf))
             {
                 known[(branch, score)] = leaf = _leaves.Count;
@@ -32,10 +32,10 @@ internal sealed class EquivalentNodeGroups
 
     public int Count => _leafOf is null ? _map.LeafCount : _leaves.Count;
 
-    public int Of(int node) => _leafOf is null ? _map.LeafOf(node) : _leafOf[node];
+    public int GetLeaf(int node) => _leafOf is null ? _map.GetLeaf(node) : _leafOf[node];
 
     /// <returns>The leaf's spread branch on every level, outermost first.</returns>
-    public int[] PathOf(int leaf) => _map.PathOf(_leafOf is null ? leaf : _leaves[leaf].Branch);
+    public int[] GetPath(int leaf) => _map.GetPath(_leafOf is null ? leaf : _leaves[leaf].Branch);
 
-    public int ScoreOf(int leaf) => _leafOf is null ? 0 : _leaves[leaf].Score;
+    public int GetScore(int leaf) => _leafOf is null ? 0 : _leaves[leaf].Score;
 }

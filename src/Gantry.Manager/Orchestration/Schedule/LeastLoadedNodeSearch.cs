@@ -18,7 +18,7 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlaceme
     private readonly List<int> _setAside = [];
     private int _refusals;
 
-    public static bool Suits(PreparedPlacementRequest query)
+    public static bool CanHandle(PreparedPlacementRequest query)
     {
         var tasks = query.Request.Slots.Count + query.Tally.Count;
         return query.Strategy is SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized
@@ -34,12 +34,12 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlaceme
         var byLoad = query.Class.CatchUpByLoad();
         while (_refusals < MostRefusals && byLoad.Least != TournamentTree.None)
         {
-            var place = byLoad.FirstLeast(query.Class.ByRing.FirstFrom(start));
+            var place = byLoad.FindFirstMin(query.Class.ByRing.FindFirstFrom(start));
             var node = query.Class.ByRing.Nodes[place];
-            var (tasks, failures) = set.TallyAt(query.Tally, node);
+            var (tasks, failures) = set.GetCountsOnNode(query.Tally, node);
             if (tasks == 0 && failures == 0)
             {
-                if (query.Admits(query.CandidateAt(node, slot)))
+                if (query.Accepts(query.GetCandidate(node, slot)))
                     return query.NodesWithImage.Length == 0 ? node : WithImage(byLoad, slot, start) ?? node;
                 _refusals++;
             }
@@ -59,8 +59,8 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlaceme
         for (var i = 0; i < homes.Length; i++)
         {
             var node = homes[(first + i) % homes.Length];
-            var isAsGood = query.Class.Has(node) && byLoad[query.Class.PlaceOf(node)] == byLoad.Least && set.TallyAt(query.Tally, node) is (0, 0);
-            if (isAsGood && query.Admits(query.CandidateAt(node, slot)))
+            var isAsGood = query.Class.Has(node) && byLoad[query.Class.GetPosition(node)] == byLoad.Least && set.GetCountsOnNode(query.Tally, node) is (0, 0);
+            if (isAsGood && query.Accepts(query.GetCandidate(node, slot)))
                 return node;
         }
 
@@ -72,7 +72,7 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlaceme
     {
         var byLoad = query.Class.CatchUpByLoad();
         foreach (var place in _setAside)
-            byLoad.Update(place, set.LoadKeyOf(query.Class.ByRing.Nodes[place]));
+            byLoad.Update(place, set.GetLoadKey(query.Class.ByRing.Nodes[place]));
         _setAside.Clear();
     }
 }

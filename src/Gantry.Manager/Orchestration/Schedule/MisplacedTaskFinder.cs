@@ -16,20 +16,20 @@ internal static class MisplacedTaskFinder
 {
     private const int Evicting = (1 << (int)NodeFilterKind.Platform) | (1 << (int)NodeFilterKind.Constraint);
 
-    public static IReadOnlySet<TaskId> Of(Snapshot state, Service service, DateTimeOffset now)
+    public static IReadOnlySet<TaskId> Find(Snapshot state, Service service, DateTimeOffset now)
     {
         var placement = service.Spec.Placement;
         if (service.Spec.Mode != ServiceMode.Replicated || placement is { Constraints.Count: 0, Platform: null, MaxReplicasPerNode: 0, Affinities.Count: 0, AntiAffinities.Count: 0 })
             return ReadOnlySet<TaskId>.Empty;
 
         var rules = new LoadIndependentNodeRequirements(placement);
-        var placed = state.TasksOf(service.Id).Where(t => t is { IsLive: true, NodeId: not null } && t.Revision == service.Revision).ToList();
+        var placed = state.GetTasks(service.Id).Where(t => t is { IsLive: true, NodeId: not null } && t.Revision == service.Revision).ToList();
         var misplaced = new HashSet<TaskId>();
         foreach (var onNode in placed.GroupBy(t => t.NodeId!.Value))
         {
             if (state.Find(onNode.Key) is not { State: NodeState.Ready } node)
                 continue;
-            if ((rules.RefusingFilters(node) & Evicting) != 0)
+            if ((rules.GetFailedFilters(node) & Evicting) != 0)
                 misplaced.UnionWith(onNode.Select(t => t.Id));
             else if (placement.MaxReplicasPerNode > 0)
                 misplaced.UnionWith(onNode.OrderBy(t => t.Slot).Skip(placement.MaxReplicasPerNode).Select(t => t.Id));
@@ -37,10 +37,10 @@ internal static class MisplacedTaskFinder
 
         // Affinities hold when a task is placed: it does not follow a neighbour that moves later, only a changed file.
         if (service.AffinityChangedAt is { } changed)
-            misplaced.UnionWith(placed.Where(t => t.CreatedAt < changed && IsBesideTheWrong(state, t, now)).Select(t => t.Id));
+            misplaced.UnionWith(placed.Where(t => t.CreatedAt < changed && ViolatesAffinity(state, t, now)).Select(t => t.Id));
         return misplaced;
     }
 
-    private static bool IsBesideTheWrong(Snapshot state, ServiceTask task, DateTimeOffset now) =>
-        PendingTaskScheduler.Survey(state, task, now)?.Refusals.Any(r => r.NodeId == task.NodeId && r.Filter is NodeFilterKind.Affinity or NodeFilterKind.AntiAffinity) == true;
+    private static bool ViolatesAffinity(Snapshot state, ServiceTask task, DateTimeOffset now) =>
+        PendingTaskScheduler.RankNodes(state, task, now)?.Refusals.Any(r => r.NodeId == task.NodeId && r.Filter is NodeFilterKind.Affinity or NodeFilterKind.AntiAffinity) == true;
 }

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <summary>The load of a node while a cycle places tasks on it.</summary>
 internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
 {
-    private readonly AllocatedNodeResources _holdings = new(view.Node.Id, ResourceAmount.Of(view.Held, view.HeldDiskBytes));
+    private readonly AllocatedNodeResources _holdings = new(view.Node.Id, ResourceAmount.FromReservation(view.Held, view.HeldDiskBytes));
     private List<PortInUse>? _ports;
     private AllocatedDiscreteResources? _counted;
 
@@ -35,16 +35,16 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
 
     /// <summary>Discards the placements of the last cycle and sets the resources currently held.</summary>
     /// <returns>Whether the load differs from before.</returns>
-    public bool BeginAgain(ResourceAmount held, int tasks)
+    public bool Reset(ResourceAmount held, int tasks)
     {
         var isOther = held != Held || tasks != Tasks;
-        _holdings.BeginAgain(held);
+        _holdings.Reset(held);
         (_ports, _counted, Tasks, CpuNanosPlaced) = (null, null, tasks, 0);
         return isOther;
     }
 
     /// <summary>The resources that the node regains from the tasks that the slot's new task replaces.</summary>
-    public FreedResources VacatedFor(PreparedPlacementRequest query, PendingTask? slot)
+    public FreedResources GetFreedResources(PreparedPlacementRequest query, PendingTask? slot)
     {
         if (slot is null || slot.Replaces.Count == 0)
             return default;
@@ -56,13 +56,13 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
             if (task.Node != Node.Id)
                 continue;
             tasks++;
-            live += query.Counts(task) ? 1 : 0;
+            live += query.IsCounted(task) ? 1 : 0;
         }
 
-        return tasks == 0 ? default : new FreedResources(_holdings.CreditOf(slot.Replaces), tasks, live);
+        return tasks == 0 ? default : new FreedResources(_holdings.GetReleased(slot.Replaces), tasks, live);
     }
 
-    public bool Fits(ResourceAmount need, ResourceAmount credit)
+    public bool CanFit(ResourceAmount need, ResourceAmount credit)
     {
         var free = Capacity - Held + credit;
         return (need.CpuNanos <= free.CpuNanos || need.CpuNanos == 0)
@@ -74,7 +74,7 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
     /// What holds the port that <paramref name="wanted"/> needs; null when the port is free, or its holder is being
     /// replaced.
     /// </returns>
-    public PortInUse? HolderOf(PublishedPort wanted, PendingTask? slot)
+    public PortInUse? FindPortHolder(PublishedPort wanted, PendingTask? slot)
     {
         foreach (var port in Ports)
         {
@@ -85,7 +85,7 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
         return null;
     }
 
-    public int Share(ResourceAmount credit) => ReservedShare.Of(Held - credit, Capacity);
+    public int GetReservedShare(ResourceAmount credit) => ReservedShare.Compute(Held - credit, Capacity);
 
     public void Assign(PreparedPlacementRequest query, PendingTask slot)
     {

@@ -8,7 +8,7 @@ internal sealed class NodeSearchBuffers(int nodes)
     /// <summary>The index of each node in its leaf's member list, by ring position.</summary>
     public int[] PlaceOf { get; } = new int[nodes];
 
-    public TournamentTree TreeAt(int leaf)
+    public TournamentTree GetTree(int leaf)
     {
         while (_trees.Count <= leaf)
             _trees.Add(new TournamentTree());

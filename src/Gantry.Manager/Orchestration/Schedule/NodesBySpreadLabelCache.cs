@@ -8,7 +8,7 @@ internal sealed class NodesBySpreadLabelCache(SchedulingCycle set)
     private readonly Dictionary<string, SpreadTree> _kept = new(StringComparer.Ordinal);
     private SpreadTree? _flat;
 
-    public SpreadTree For(IReadOnlyList<string> properties)
+    public SpreadTree GetOrCreate(IReadOnlyList<string> properties)
     {
         if (properties.Count == 0)
             return _flat ??= new SpreadTree(set, []);

@@ -49,14 +49,14 @@ internal sealed class PendingTaskScheduler
         {
             if (tx.IsFull)
                 break;
-            if (AffinityIndex.Follows(service))
-                step.PlaceWithLeaders(service);
+            if (AffinityIndex.HasAffinities(service))
+                step.PlaceWithDependencies(service);
             else
                 step.Place(service);
         }
 
         if (step._placer is not null)
-            kept.Rest();
+            kept.EndCycle();
     }
 
     /// <summary>Where a waiting task would be placed now, or why every node rejects it. Changes nothing.</summary>
@@ -65,34 +65,34 @@ internal sealed class PendingTaskScheduler
     {
         if (state.Find(task.ServiceId) is not { } service || state.FindRevision(service.Id, task.Revision) is not { } revision)
             return null;
-        var request = RequestFor(state, service, revision.Container, [.. state.TasksOf(service.Id)], [task], new AffinityIndex(state, now), now);
-        return new TaskPlacer(SchedulerNodeBuilder.Of(state)).Place(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot)).Decisions[0];
+        var request = CreateRequest(state, service, revision.Container, [.. state.GetTasks(service.Id)], [task], new AffinityIndex(state, now), now);
+        return new TaskPlacer(SchedulerNodeBuilder.Build(state)).Place(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot)).Decisions[0];
     }
 
     /// <summary>Rates every node for a task that is already assigned, as if it were placed again.</summary>
     /// <returns>Null when its service or revision no longer exists.</returns>
-    public static NodeRanking? Survey(Snapshot state, ServiceTask task, DateTimeOffset now)
+    public static NodeRanking? RankNodes(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         if (state.Find(task.ServiceId) is not { } service || state.FindRevision(service.Id, task.Revision) is not { } revision)
             return null;
         var slot = new PendingTask(task.Id, task.Slot) { Replaces = [PlacedTask.From(task, service.Spec, revision.Container)] };
-        var request = RequestFor(state, service, revision.Container, [.. state.TasksOf(service.Id)], [], new AffinityIndex(state, now), now);
-        return new TaskPlacer(SchedulerNodeBuilder.Of(state)).Survey(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot), slot);
+        var request = CreateRequest(state, service, revision.Container, [.. state.GetTasks(service.Id)], [], new AffinityIndex(state, now), now);
+        return new TaskPlacer(SchedulerNodeBuilder.Build(state)).RankNodes(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot), slot);
     }
 
     /// <summary>Nodes on which a global service runs.</summary>
-    public static IReadOnlyList<NodeId> NodesFor(Snapshot state, Service service) => EligibleFor(state, service).Nodes;
+    public static IReadOnlyList<NodeId> GetGlobalNodes(Snapshot state, Service service) => FindEligibleNodes(state, service).Nodes;
 
     /// <summary>What a global service without any node waits for.</summary>
     /// <returns>
     /// User-facing text. Null when it is not global or has a node, or when its own rules exclude every node: then it
     /// has nothing to run.
     /// </returns>
-    public static string? CaRotationPendingNode(Snapshot state, Service service)
+    public static string? DescribeNoEligibleNode(Snapshot state, Service service)
     {
         if (!service.Spec.Mode.IsGlobal)
             return null;
-        var eligible = EligibleFor(state, service);
+        var eligible = FindEligibleNodes(state, service);
         if (eligible.Nodes.Count > 0)
             return null;
         if (!state.Nodes.Any())
@@ -102,31 +102,31 @@ internal sealed class PendingTaskScheduler
             .Select(ofNode => ofNode.First())
             .ToList();
         var rest = unavailable.Count > MostRefusalsTold ? $"; and {unavailable.Count - MostRefusalsTold} more" : "";
-        return unavailable.Count == 0 ? null : $"waiting for a node: {Words(unavailable.Take(MostRefusalsTold))}{rest}";
+        return unavailable.Count == 0 ? null : $"waiting for a node: {FormatRejections(unavailable.Take(MostRefusalsTold))}{rest}";
     }
 
-    private static EligibleNodes EligibleFor(Snapshot state, Service service)
+    private static EligibleNodes FindEligibleNodes(Snapshot state, Service service)
     {
         var placement = service.Spec.Placement with { MaxReplicasPerNode = 0 };
-        var request = new PlacementRequest(service.FullName, placement, StrategyOf(state, service), ComputeResources.None, [])
+        var request = new PlacementRequest(service.FullName, placement, GetStrategy(state, service), ComputeResources.None, [])
         {
             Present =
             [
-                .. state.TasksOf(service.Id).Where(t => t.IsLive).Select(t => t.NodeId).OfType<NodeId>()
+                .. state.GetTasks(service.Id).Where(t => t.IsLive).Select(t => t.NodeId).OfType<NodeId>()
                     .CountBy(id => id)
                     .Select(tasks => new TaskCountOnNode(tasks.Key, tasks.Value)),
             ],
 
             // A node with a full disk runs only what it has the image for.
-            NodesWithImage = state.Nodes.Any(n => n.IsDiskFull) ? ImageLocality.Of(state, service) : [],
+            NodesWithImage = state.Nodes.Any(n => n.IsDiskFull) ? ImageLocality.FindNodesWithImage(state, service) : [],
         };
-        return new TaskPlacer([.. state.Nodes.Select(n => new SchedulerNode(n))]).Eligible(request);
+        return new TaskPlacer([.. state.Nodes.Select(n => new SchedulerNode(n))]).FindEligibleNodes(request);
     }
 
-    private static SchedulingStrategy StrategyOf(Snapshot state, Service service) =>
+    private static SchedulingStrategy GetStrategy(Snapshot state, Service service) =>
         service.Spec.Placement.Strategy ?? state.Settings.Scheduling;
 
-    private static PlacementRequest RequestFor(
+    private static PlacementRequest CreateRequest(
         Snapshot state,
         Service service,
         ContainerSpec container,
@@ -137,26 +137,26 @@ internal sealed class PendingTaskScheduler
     {
         // A task of the version before an update is placed by the rules of that version.
         if (waiting is [var first, ..] && first.Revision != service.Revision && state.FindRevision(service.Id, first.Revision) is { } previous)
-            service = service.AtRevision(previous);
+            service = service.WithRevision(previous);
         var holding = tasks.Where(t => t.HoldsResources).ToLookup(t => (t.Run, t.Slot));
-        var withImage = ImageLocality.Of(state, service);
+        var withImage = ImageLocality.FindNodesWithImage(state, service);
 
         // The whole deploy waits for a pre_deploy command, so it should not wait for an image.
         var preferred = PreDeployJob.Matches(service.FileSpec) && withImage.Count > 0 ? withImage[0] : (NodeId?)null;
-        return PlacementRequest.For(
+        return PlacementRequest.Create(
             service,
             container,
-            StrategyOf(state, service),
-            TaskCountOnNode.Of(service, tasks, now),
-            waiting.ConvertAll(t => holding.Contains((t.Run, t.Slot)) ? SlotOf(state, service, t, holding[(t.Run, t.Slot)]) : new PendingTask(t.Id, t.Slot) { Only = t.NodeId, Preferred = preferred })) with
+            GetStrategy(state, service),
+            TaskCountOnNode.ListForService(service, tasks, now),
+            waiting.ConvertAll(t => holding.Contains((t.Run, t.Slot)) ? ToPendingTask(state, service, t, holding[(t.Run, t.Slot)]) : new PendingTask(t.Id, t.Slot) { Only = t.NodeId, Preferred = preferred })) with
         {
-            Neighbours = affinities.NeighboursOf(service),
+            Neighbours = affinities.ResolveAffinities(service),
             NodesWithImage = withImage,
         };
     }
 
     /// <param name="holding">The tasks that hold resources for the same slot.</param>
-    private static PendingTask SlotOf(Snapshot state, Service service, ServiceTask task, IEnumerable<ServiceTask> holding)
+    private static PendingTask ToPendingTask(Snapshot state, Service service, ServiceTask task, IEnumerable<ServiceTask> holding)
     {
         var predecessors = holding.Where(t => t.Id != task.Id && (task.Slot > 0 || t.NodeId == task.NodeId)).ToList();
         return new PendingTask(task.Id, task.Slot)
@@ -167,9 +167,9 @@ internal sealed class PendingTaskScheduler
         };
     }
 
-    private void PlaceWithLeaders(Service service)
+    private void PlaceWithDependencies(Service service)
     {
-        foreach (var next in _affinities.LeadersFirst(service))
+        foreach (var next in _affinities.GetPlacementOrder(service))
             Place(next);
     }
 
@@ -177,32 +177,32 @@ internal sealed class PendingTaskScheduler
     {
         if (!_seen.Add(service.Id))
             return;
-        var tasks = _state.TasksOf(service.Id).ToList();
-        var waiting = tasks.FindAll(task => task.WantsNode && !IsEarly(task) && !WaitsForVolume(service, task));
-        foreach (var alike in ByRevision(waiting))
+        var tasks = _state.GetTasks(service.Id).ToList();
+        var waiting = tasks.FindAll(task => task.WantsNode && !IsEarly(task) && !IsWaitingForVolume(service, task));
+        foreach (var alike in GroupByRevision(waiting))
         {
             if (_state.FindRevision(service.Id, alike[0].Revision) is not { } revision)
                 continue;
 
             // If a task finds no node and its message is unchanged, nothing is written, so the transaction may have
             // room for more.
-            var isOneByOne = VolumePlacementRules.DifferBySlot(service, revision.Container);
+            var isOneByOne = VolumePlacementRules.HasPerSlotRules(service, revision.Container);
             for (var placed = 0; placed < alike.Count && !_tx.IsFull;)
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));
-                service = PlaceSome(service, revision.Container, tasks, fitting);
+                service = PlaceTasks(service, revision.Container, tasks, fitting);
                 placed += fitting.Count;
             }
         }
     }
 
     // Nearly always there is only one revision, and nothing to sort.
-    private static IEnumerable<List<ServiceTask>> ByRevision(List<ServiceTask> waiting) =>
+    private static IEnumerable<List<ServiceTask>> GroupByRevision(List<ServiceTask> waiting) =>
         waiting.Count == 0 ? []
         : waiting.TrueForAll(t => t.Revision == waiting[0].Revision) ? [waiting]
         : waiting.GroupBy(t => t.Revision).OrderBy(alike => alike.Key).Select(alike => alike.ToList());
 
-    private bool WaitsForVolume(Service service, ServiceTask task)
+    private bool IsWaitingForVolume(Service service, ServiceTask task)
     {
         var hasVolumes = _state.FindRevision(service.Id, task.Revision) is { } revision && service.GetVolumes(revision.Container).Any();
         if (!hasVolumes || VolumeProblem.Find(_state, task) is not { Reason: var reason })
@@ -223,10 +223,10 @@ internal sealed class PendingTaskScheduler
     /// <param name="tasks">All tasks of the service.</param>
     /// <param name="waiting">The tasks to place: no more than fit into the transaction.</param>
     /// <returns>The service as stored afterwards.</returns>
-    private Service PlaceSome(Service service, ContainerSpec container, List<ServiceTask> tasks, List<ServiceTask> waiting)
+    private Service PlaceTasks(Service service, ContainerSpec container, List<ServiceTask> tasks, List<ServiceTask> waiting)
     {
-        _placer ??= _kept.On(_state);
-        var request = RequestFor(_state, service, container, tasks, waiting, _affinities, _now);
+        _placer ??= _kept.BeginCycle(_state);
+        var request = CreateRequest(_state, service, container, tasks, waiting, _affinities, _now);
         var result = _placer.Place(VolumePlacementRules.Apply(request, _state, service, container, waiting[0].Slot));
         for (var i = 0; i < waiting.Count; i++)
             Record(waiting[i], result.Decisions[i]);
@@ -244,17 +244,17 @@ internal sealed class PendingTaskScheduler
             case PlacementDecision.Scheduled placed:
                 _tx.Put(task with { NodeId = placed.Node, Observed = _assigned });
                 break;
-            case PlacementDecision.Unschedulable unplaced when Words(unplaced) is var words && words != task.Observed.Message:
+            case PlacementDecision.Unschedulable unplaced when FormatRejections(unplaced) is var words && words != task.Observed.Message:
                 _tx.Put(task with { Observed = new ObservedTaskStatus(TaskState.Pending, _now, words) });
                 break;
         }
     }
 
     // A few nodes are listed with their numbers; for many only the summary is shown, and explain lists the rest.
-    private static string Words(PlacementDecision.Unschedulable unplaced) => unplaced.Refusals.Count is > 0 and <= MostRefusalsTold
-        ? Words(unplaced.Refusals)
+    private static string FormatRejections(PlacementDecision.Unschedulable unplaced) => unplaced.Refusals.Count is > 0 and <= MostRefusalsTold
+        ? FormatRejections(unplaced.Refusals)
         : unplaced.Summary;
 
-    private static string Words(IEnumerable<PlacementRejection> refusals) =>
+    private static string FormatRejections(IEnumerable<PlacementRejection> refusals) =>
         string.Join("; ", refusals.GroupBy(r => r.Reason, r => r.Node).Select(same => $"{string.Join(", ", same)}: {same.Key}"));
 }

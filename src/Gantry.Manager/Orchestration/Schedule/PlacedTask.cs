@@ -31,7 +31,7 @@ internal sealed record PlacedTask(TaskId Id, string Service, NodeId Node, Comput
         {
             IsLive = task.IsLive,
             HostPorts = container?.HostPorts ?? [],
-            Counted = container is null ? [] : DiscreteResource.Of(service, container),
+            Counted = container is null ? [] : DiscreteResource.FromSpec(service, container),
             Name = task.Name,
         };
 }

@@ -7,7 +7,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 internal static class PlacementConstraintValidator
 {
     /// <returns>One sentence per error; empty when everything is valid.</returns>
-    public static IReadOnlyList<string> Problems(Placement placement)
+    public static IReadOnlyList<string> Validate(Placement placement)
     {
         var problems = new List<string>();
         foreach (var text in placement.Constraints)

@@ -7,22 +7,22 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
 {
     // The effort of a fix: editing a number, freeing a port, labelling or opening a node, moving data, another image,
     // repairing a machine. Only the order matters, and that two small changes are better than one large.
-    private static readonly int[] Costs = CostsByFilter();
+    private static readonly int[] Costs = BuildCostsByFilter();
 
     private static readonly NodeFilterKind[] Filters = Enum.GetValues<NodeFilterKind>();
 
     public PlacementDecision.Unschedulable ToDecision()
     {
-        var nodes = NodesAsked();
+        var nodes = GetCandidateNodes();
         var counts = new int[Filters.Length];
         var nearest = new PriorityQueue<int, (double Cost, int Rank)>(
             Comparer<(double, int)>.Create((left, right) => right.CompareTo(left)));
         foreach (var node in nodes)
         {
-            var candidate = query.CandidateAt(node, slot);
-            var refusing = query.RefusingFilters(candidate);
+            var candidate = query.GetCandidate(node, slot);
+            var refusing = query.GetFailedFilters(candidate);
             Count(refusing, counts);
-            nearest.Enqueue(node, (CostOf(refusing, candidate), set.RankOf(node)));
+            nearest.Enqueue(node, (EstimateFixCost(refusing, candidate), set.GetNameRank(node)));
             if (nearest.Count > Math.Max(1, query.Request.ExplainedNodes))
                 nearest.Dequeue();
         }
@@ -31,51 +31,51 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
         while (nearest.TryDequeue(out var node, out _))
             explained.Add(node);
         explained.Reverse();
-        List<PlacementRejection> refusals = [.. explained.SelectMany(RefusalsOf)];
-        var change = explained.Count == 0 ? null : ChangeFor(explained[0], refusals);
+        List<PlacementRejection> refusals = [.. explained.SelectMany(GetRejections)];
+        var change = explained.Count == 0 ? null : SuggestFix(explained[0], refusals);
         return new PlacementDecision.Unschedulable(slot, Summarize(nodes.Length, counts, change), refusals, change);
     }
 
     /// <summary>Every filter that rejects the node, in filter order.</summary>
-    public IEnumerable<PlacementRejection> RefusalsOf(int node)
+    public IEnumerable<PlacementRejection> GetRejections(int node)
     {
-        var candidate = query.CandidateAt(node, slot);
-        foreach (var (filter, reason, change) in query.Class.Wants.Refusals(candidate.Load.Node).Concat(DynamicRefusals(candidate)))
+        var candidate = query.GetCandidate(node, slot);
+        foreach (var (filter, reason, change) in query.Class.Wants.GetRejections(candidate.Load.Node).Concat(GetDynamicRejections(candidate)))
             yield return new PlacementRejection(candidate.Load.Node.Id, candidate.Load.Node.Name, filter, reason, change);
     }
 
-    private int[] NodesAsked()
+    private int[] GetCandidateNodes()
     {
         if (slot.Only is not { } only)
             return set.ByName;
         return set.IndexOf(only) is >= 0 and var node ? [node] : [];
     }
 
-    private IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> DynamicRefusals(CandidateNode candidate)
+    private IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetDynamicRejections(CandidateNode candidate)
     {
-        var refusing = query.RefusingFilters(candidate);
-        if (Refuses(refusing, NodeFilterKind.Cpu))
-            yield return Named(NodeFilterKind.Cpu, ResourceFilter.CpuRefusal(candidate));
-        if (Refuses(refusing, NodeFilterKind.Memory))
-            yield return Named(NodeFilterKind.Memory, ResourceFilter.MemoryRefusal(candidate));
-        if (Refuses(refusing, NodeFilterKind.Disk))
-            yield return Named(NodeFilterKind.Disk, ResourceFilter.DiskRefusal(candidate));
-        if (Refuses(refusing, NodeFilterKind.DiskFull))
-            yield return Named(NodeFilterKind.DiskFull, DiskFullFilter.Refusal(candidate));
-        if (Refuses(refusing, NodeFilterKind.Replicas))
-            yield return (NodeFilterKind.Replicas, ReplicaLimitFilter.Reason(candidate), ReplicaLimitFilter.Change(candidate));
-        foreach (var refusal in HostPortFilter.Refusals(candidate))
-            yield return Named(NodeFilterKind.Port, refusal);
-        foreach (var refusal in VolumeFilter.Refusals(candidate, set))
-            yield return Named(NodeFilterKind.Volume, refusal);
-        foreach (var refusal in DiscreteResourceFilter.Refusals(candidate).Concat(AffinityFilter.Refusals(candidate)))
+        var refusing = query.GetFailedFilters(candidate);
+        if (HasFailed(refusing, NodeFilterKind.Cpu))
+            yield return WithFilter(NodeFilterKind.Cpu, ResourceFilter.GetCpuRejection(candidate));
+        if (HasFailed(refusing, NodeFilterKind.Memory))
+            yield return WithFilter(NodeFilterKind.Memory, ResourceFilter.GetMemoryRejection(candidate));
+        if (HasFailed(refusing, NodeFilterKind.Disk))
+            yield return WithFilter(NodeFilterKind.Disk, ResourceFilter.GetDiskRejection(candidate));
+        if (HasFailed(refusing, NodeFilterKind.DiskFull))
+            yield return WithFilter(NodeFilterKind.DiskFull, DiskFullFilter.GetRejection(candidate));
+        if (HasFailed(refusing, NodeFilterKind.Replicas))
+            yield return (NodeFilterKind.Replicas, ReplicaLimitFilter.DescribeRejection(candidate), ReplicaLimitFilter.SuggestFix(candidate));
+        foreach (var refusal in HostPortFilter.GetRejections(candidate))
+            yield return WithFilter(NodeFilterKind.Port, refusal);
+        foreach (var refusal in VolumeFilter.GetRejections(candidate, set))
+            yield return WithFilter(NodeFilterKind.Volume, refusal);
+        foreach (var refusal in DiscreteResourceFilter.GetRejections(candidate).Concat(AffinityFilter.GetRejections(candidate)))
             yield return refusal;
     }
 
-    private static (NodeFilterKind Filter, string Reason, string Change) Named(NodeFilterKind filter, (string Reason, string Change) refusal) =>
+    private static (NodeFilterKind Filter, string Reason, string Change) WithFilter(NodeFilterKind filter, (string Reason, string Change) refusal) =>
         (filter, refusal.Reason, refusal.Change);
 
-    private static bool Refuses(int refusing, NodeFilterKind filter) => (refusing & (1 << (int)filter)) != 0;
+    private static bool HasFailed(int refusing, NodeFilterKind filter) => (refusing & (1 << (int)filter)) != 0;
 
     private static void Count(int refusing, int[] counts)
     {
@@ -83,17 +83,17 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
             counts[filter] += (refusing >> filter) & 1;
     }
 
-    private static double CostOf(int refusing, in CandidateNode candidate)
+    private static double EstimateFixCost(int refusing, in CandidateNode candidate)
     {
         var cost = 0.0;
         for (var filter = 0; filter < Costs.Length; filter++)
             cost += ((refusing >> filter) & 1) * Costs[filter];
 
         // Reducing a reservation a little is better than reducing it to nothing.
-        return cost + (100 * ResourceFilter.CutNeeded(candidate));
+        return cost + (100 * ResourceFilter.GetLargestShortfall(candidate));
     }
 
-    private SuggestedPlacementFix ChangeFor(int node, IReadOnlyList<PlacementRejection> refusals)
+    private SuggestedPlacementFix SuggestFix(int node, IReadOnlyList<PlacementRejection> refusals)
     {
         var of = set.Nodes[node].Node;
         var own = refusals.Where(refusal => refusal.NodeId == of.Id).ToList();
@@ -108,11 +108,11 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
         if (change is null)
             return slot.Only is { } only ? $"node {only} is not in the cluster" : "the cluster has no nodes";
 
-        var refusing = Filters.Where(filter => counts[(int)filter] > 0).Select(filter => $"{WordFor(filter)} {counts[(int)filter]}");
+        var refusing = Filters.Where(filter => counts[(int)filter] > 0).Select(filter => $"{DescribeFilter(filter)} {counts[(int)filter]}");
         return $"0 of {nodes} {(nodes == 1 ? "node" : "nodes")} suitable ({string.Join(", ", refusing)}); closest match: {change.Text}";
     }
 
-    private static string WordFor(NodeFilterKind filter) => filter switch
+    private static string DescribeFilter(NodeFilterKind filter) => filter switch
     {
         NodeFilterKind.State => "unreachable",
         NodeFilterKind.Availability => "paused or drained",
@@ -132,7 +132,7 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
         _ => throw new ArgumentOutOfRangeException(nameof(filter), filter, "No such filter."),
     };
 
-    private static int[] CostsByFilter()
+    private static int[] BuildCostsByFilter()
     {
         var costs = new int[Enum.GetValues<NodeFilterKind>().Length];
         costs[(int)NodeFilterKind.Cpu] = 100;

@@ -52,7 +52,7 @@ internal sealed record PlacementRequest(
     /// <summary>Maximum number of nodes whose reasons are listed, the closest to fitting first. The summary counts all.</summary>
     public int ExplainedNodes { get; init; } = 50;
 
-    public static PlacementRequest For(
+    public static PlacementRequest Create(
         Service service,
         ContainerSpec container,
         SchedulingStrategy clusterStrategy,
@@ -69,7 +69,7 @@ internal sealed record PlacementRequest(
         {
             Present = present,
             HostPorts = container.HostPorts,
-            Counted = DiscreteResource.Of(spec, container),
+            Counted = DiscreteResource.FromSpec(spec, container),
             RoundRobinCursor = service.RoundRobinCursor,
         };
     }

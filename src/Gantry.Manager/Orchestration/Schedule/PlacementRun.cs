@@ -19,21 +19,21 @@ internal sealed class PlacementRun
     {
         _set = set;
         _query = query;
-        _byLoad = LeastLoadedNodeSearch.Suits(query) ? new LeastLoadedNodeSearch(set, query) : null;
+        _byLoad = LeastLoadedNodeSearch.CanHandle(query) ? new LeastLoadedNodeSearch(set, query) : null;
         _cursor = query.Request.RoundRobinCursor;
-        _turn = query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)NamesUpTo(set, _cursor) : 0;
+        _turn = query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)CountNamesUpTo(set, _cursor) : 0;
     }
 
     /// <summary>The ring position from which ties are broken for the first slot placed.</summary>
-    public static ulong StartOf(SchedulingCycle set, PreparedPlacementRequest query, PendingTask slot) => query.Strategy == SchedulingStrategy.RoundRobin
-        ? (ulong)NamesUpTo(set, query.Request.RoundRobinCursor)
-        : TieBreaker.StartOf(query.Service, slot.Slot);
+    public static ulong GetStartPosition(SchedulingCycle set, PreparedPlacementRequest query, PendingTask slot) => query.Strategy == SchedulingStrategy.RoundRobin
+        ? (ulong)CountNamesUpTo(set, query.Request.RoundRobinCursor)
+        : TieBreaker.GetStartPosition(query.Service, slot.Slot);
 
     public PlacementResult Place()
     {
         var slots = _query.Request.Slots;
         var decisions = new PlacementDecision[slots.Count];
-        if (MayGoInOrder(slots))
+        if (CanPlaceInOrder(slots))
         {
             for (var i = 0; i < decisions.Length; i++)
                 decisions[i] = Decide(slots[i]);
@@ -51,7 +51,7 @@ internal sealed class PlacementRun
     // Slots that need a certain node go first: no other task may take the resources that their predecessor left.
     private static bool IsFixed(PendingTask slot) => slot.Only is not null || slot.Preferred is not null;
 
-    private static bool MayGoInOrder(IReadOnlyList<PendingTask> slots)
+    private static bool CanPlaceInOrder(IReadOnlyList<PendingTask> slots)
     {
         for (var i = 0; i < slots.Count; i++)
         {
@@ -65,21 +65,21 @@ internal sealed class PlacementRun
     private PlacementDecision Decide(PendingTask slot)
     {
         var isRoundRobin = _query.Strategy == SchedulingStrategy.RoundRobin;
-        var start = isRoundRobin ? _turn : TieBreaker.StartOf(_query.Service, slot.Slot);
+        var start = isRoundRobin ? _turn : TieBreaker.GetStartPosition(_query.Service, slot.Slot);
         var node = FindFixed(slot);
         var isSearched = node < 0 && slot.Only is null;
         if (isSearched)
             node = Search(slot, start);
         if (node < 0)
-            return Refuse(slot);
+            return Reject(slot);
 
         var scores = _query.Request.RunnersUp is { } runnersUp
-            ? new NodeRanker(_set, _query, slot, start).Take(node, runnersUp)
+            ? new NodeRanker(_set, _query, slot, start).RankWithWinner(node, runnersUp)
             : [];
         if (isRoundRobin && isSearched)
         {
             _cursor = _set.Nodes[node].Node.Name;
-            _turn = (ulong)_set.RankOf(node) + 1;
+            _turn = (ulong)_set.GetNameRank(node) + 1;
         }
 
         Assign(slot, node);
@@ -91,9 +91,9 @@ internal sealed class PlacementRun
         if ((slot.Only ?? slot.Preferred) is not { } wanted || _set.IndexOf(wanted) is not (>= 0 and var node))
             return -1;
 
-        var candidate = _query.CandidateAt(node, slot);
+        var candidate = _query.GetCandidate(node, slot);
         var isTroubled = candidate.Failures >= NodeSortKey.TroublingFailures;
-        return _query.Class.Has(node) && _query.Admits(candidate) && (slot.Only is not null || !isTroubled) ? node : -1;
+        return _query.Class.Has(node) && _query.Accepts(candidate) && (slot.Only is not null || !isTroubled) ? node : -1;
     }
 
     private int Search(PendingTask slot, ulong start)
@@ -115,12 +115,12 @@ internal sealed class PlacementRun
     {
         var settlesVolume = false;
         for (var i = 0; i < _query.Volumes.Count; i++)
-            settlesVolume |= _set.Volumes.Of(_query.Volumes[i]).Count == 0;
+            settlesVolume |= _set.Volumes.GetNodes(_query.Volumes[i]).Count == 0;
         _set.Assign(_query, slot, node);
-        _group?.Placed(node, settlesVolume);
+        _group?.RecordPlacement(node, settlesVolume);
     }
 
-    private PlacementDecision.Unschedulable Refuse(PendingTask slot)
+    private PlacementDecision.Unschedulable Reject(PendingTask slot)
     {
         // If a hundred slots find no node, the reason is the same: it is computed once, unless a slot has different
         // options than the rest.
@@ -134,6 +134,6 @@ internal sealed class PlacementRun
         return unplaced;
     }
 
-    private static int NamesUpTo(SchedulingCycle set, string? cursor) =>
+    private static int CountNamesUpTo(SchedulingCycle set, string? cursor) =>
         cursor is null ? 0 : set.ByName.Count(node => string.CompareOrdinal(set.Nodes[node].Node.Name, cursor) <= 0);
 }

@@ -24,13 +24,13 @@ internal sealed class PreferenceScores
         }
 
         for (var node = 0; node < _scores.Length && neighbourhood is not null; node++)
-            _scores[node] += neighbourhood.WeightOf(node);
+            _scores[node] += neighbourhood.GetWeight(node);
     }
 
     public int this[int node] => _scores[node];
 
     /// <returns>Null when there are no preferences.</returns>
-    public static PreferenceScores? Of(SchedulingCycle set, PlacementRequest request, AffinityTaskCounts? neighbourhood)
+    public static PreferenceScores? Compute(SchedulingCycle set, PlacementRequest request, AffinityTaskCounts? neighbourhood)
     {
         if (request.Placement.Preferences.Count == 0 && request.Neighbours.All(neighbour => neighbour.Rule != AffinityKind.Weighs))
             return null;

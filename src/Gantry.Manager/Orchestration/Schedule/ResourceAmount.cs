@@ -13,7 +13,7 @@ internal readonly record struct ResourceAmount(long CpuNanos, long MemoryBytes, 
     public static ResourceAmount operator -(ResourceAmount left, ResourceAmount right) =>
         new(left.CpuNanos - right.CpuNanos, left.MemoryBytes - right.MemoryBytes, left.DiskBytes - right.DiskBytes);
 
-    public static ResourceAmount Of(ComputeResources reservation, long diskBytes = 0) =>
+    public static ResourceAmount FromReservation(ComputeResources reservation, long diskBytes = 0) =>
         new(reservation.CpuNanos, reservation.MemoryBytes, diskBytes);
 
     public static ResourceAmount Min(ResourceAmount left, ResourceAmount right) =>
@@ -22,5 +22,5 @@ internal readonly record struct ResourceAmount(long CpuNanos, long MemoryBytes, 
             Math.Min(left.MemoryBytes, right.MemoryBytes),
             Math.Min(left.DiskBytes, right.DiskBytes));
 
-    public ResourceAmount AtLeastZero() => new(Math.Max(0, CpuNanos), Math.Max(0, MemoryBytes), Math.Max(0, DiskBytes));
+    public ResourceAmount ClampToZero() => new(Math.Max(0, CpuNanos), Math.Max(0, MemoryBytes), Math.Max(0, DiskBytes));
 }

@@ -20,9 +20,9 @@ internal sealed class SchedulingCycle
 
     public SchedulingCycle(IReadOnlyList<SchedulerNode> views)
     {
-        Nodes = [.. views.Select(view => new NodeAllocationState(view, TieBreaker.PlaceOf(view.Node.Name)))];
+        Nodes = [.. views.Select(view => new NodeAllocationState(view, TieBreaker.GetRingPosition(view.Node.Name)))];
         Array.Sort(Nodes, static (a, b) => a.RingPlace.CompareTo(b.RingPlace) is not 0 and var order ? order : string.CompareOrdinal(a.Node.Name, b.Node.Name));
-        _byName = new Lazy<NodeNameOrder>(() => NodeNameOrder.Of(Nodes));
+        _byName = new Lazy<NodeNameOrder>(() => NodeNameOrder.Create(Nodes));
         Scratch = new NodeSearchBuffers(Nodes.Length);
         Classes = new ComputedNodeClassCache(this);
         SpreadMaps = new NodesBySpreadLabelCache(this);
@@ -54,8 +54,8 @@ internal sealed class SchedulingCycle
     /// <summary>Every node whose load changed, in order: anything that keeps nodes sorted by load catches up from here.</summary>
     public List<int> Changes { get; } = [];
 
-    /// <summary>See <see cref="TaskPlacer.TryBeginAgain"/>.</summary>
-    public bool TryBeginAgain(Func<NodeId, (ResourceAmount Held, int Tasks)> heldOn)
+    /// <summary>See <see cref="TaskPlacer.TryReset"/>.</summary>
+    public bool TryReset(Func<NodeId, (ResourceAmount Held, int Tasks)> heldOn)
     {
         if (_hasPlacedVolumes || Changes.Count > MostChanges * Nodes.Length)
             return false;
@@ -64,7 +64,7 @@ internal sealed class SchedulingCycle
         for (var i = 0; i < Nodes.Length; i++)
         {
             var (held, tasks) = heldOn(Nodes[i].Node.Id);
-            if (Nodes[i].BeginAgain(held, tasks))
+            if (Nodes[i].Reset(held, tasks))
                 Changes.Add(i);
         }
 
@@ -75,10 +75,10 @@ internal sealed class SchedulingCycle
     public int IndexOf(NodeId node) => _indexes.TryGetValue(node, out var index) ? index : -1;
 
     /// <summary>The index in <see cref="ByName"/> of the node at this ring position.</summary>
-    public int RankOf(int node) => _byName.Value.RankOf[node];
+    public int GetNameRank(int node) => _byName.Value.RankOf[node];
 
     /// <param name="before">Where the service's tasks were before this cycle: ignored once a task of it was placed.</param>
-    public ServiceTaskCounts TallyOf(string service, IReadOnlyList<TaskCountOnNode> before, int capacity)
+    public ServiceTaskCounts GetTaskCounts(string service, IReadOnlyList<TaskCountOnNode> before, int capacity)
     {
         if (_counts.TryGetValue(service, out var counts))
             return counts;
@@ -93,7 +93,7 @@ internal sealed class SchedulingCycle
         return counts;
     }
 
-    /// <summary>Makes <see cref="TallyAt"/> return the counts of this service. Pair with <see cref="Close"/>.</summary>
+    /// <summary>Makes <see cref="GetCountsOnNode"/> return the counts of this service. Pair with <see cref="Close"/>.</summary>
     public void Open(ServiceTaskCounts counts)
     {
         for (var i = 0; i < counts.Count; i++)
@@ -106,14 +106,14 @@ internal sealed class SchedulingCycle
             _entryOf[counts[i].Node] = -1;
     }
 
-    public (int Tasks, int Failures) TallyAt(ServiceTaskCounts open, int node)
+    public (int Tasks, int Failures) GetCountsOnNode(ServiceTaskCounts open, int node)
     {
         var entry = _entryOf[node];
         return entry < 0 ? (0, 0) : (open[entry].Tasks, open[entry].Failures);
     }
 
     /// <summary>The spread key of the node for a service without tasks there.</summary>
-    public ulong LoadKeyOf(int node) => SpreadSortKey.Of(0, 0, Nodes[node].Share(default), Nodes[node].Tasks, lacksImage: false);
+    public ulong GetLoadKey(int node) => SpreadSortKey.Compute(0, 0, Nodes[node].GetReservedShare(default), Nodes[node].Tasks, lacksImage: false);
 
     public void Assign(PreparedPlacementRequest query, PendingTask slot, int node)
     {
@@ -133,7 +133,7 @@ internal sealed class SchedulingCycle
 /// <param name="RankOf">By ring position: the node's index in <paramref name="Nodes"/>.</param>
 internal sealed record NodeNameOrder(int[] Nodes, int[] RankOf)
 {
-    public static NodeNameOrder Of(NodeAllocationState[] ring)
+    public static NodeNameOrder Create(NodeAllocationState[] ring)
     {
         int[] nodes = [.. Enumerable.Range(0, ring.Length).OrderBy(i => ring[i].Node.Name, StringComparer.Ordinal)];
         var rankOf = new int[ring.Length];

@@ -30,7 +30,7 @@ internal sealed class SpreadTree
             var branch = -1;
             for (var level = 0; level < path.Length; level++)
             {
-                var value = readers[level]?.ValueOf(set.Nodes[node].Node) ?? "";
+                var value = readers[level]?.GetValue(set.Nodes[node].Node) ?? "";
                 if (!branches.TryGetValue((branch, value), out var next))
                     branches[(branch, value)] = next = branches.Count;
                 path[level] = branch = next;
@@ -56,8 +56,8 @@ internal sealed class SpreadTree
     public int LeafCount => _paths.Count;
 
     /// <summary>The innermost branch that contains the node.</summary>
-    public int LeafOf(int node) => _leafOf[node];
+    public int GetLeaf(int node) => _leafOf[node];
 
     /// <returns>The leaf's branch on every level, outermost first.</returns>
-    public int[] PathOf(int leaf) => _paths[leaf];
+    public int[] GetPath(int leaf) => _paths[leaf];
 }

@@ -17,7 +17,7 @@ internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailure
 
     /// <summary>Lists every node that has any.</summary>
     /// <param name="all">All tasks of the service.</param>
-    public static IReadOnlyList<TaskCountOnNode> Of(Service service, List<ServiceTask> all, DateTimeOffset now)
+    public static IReadOnlyList<TaskCountOnNode> ListForService(Service service, List<ServiceTask> all, DateTimeOffset now)
     {
         Dictionary<NodeId, (int Tasks, int Failures)>? counts = null;
         foreach (var task in all)
@@ -25,7 +25,7 @@ internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailure
             if (task.NodeId is not { } node)
                 continue;
             var isLive = task is { HoldsResources: true, IsLive: true };
-            var failed = task.Revision == service.Revision ? FailuresOf(task, now) : 0;
+            var failed = task.Revision == service.Revision ? CountRecentFailures(task, now) : 0;
             if (!isLive && failed == 0)
                 continue;
             counts ??= [];
@@ -36,7 +36,7 @@ internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailure
         return counts is null ? [] : [.. counts.Select(of => new TaskCountOnNode(of.Key, of.Value.Tasks, of.Value.Failures))];
     }
 
-    private static int FailuresOf(ServiceTask task, DateTimeOffset now)
+    private static int CountRecentFailures(ServiceTask task, DateTimeOffset now)
     {
         if (task.State == TaskState.Rejected)
             return now - task.EndedAt < RejectionMemory ? NodeSortKey.TroublingFailures : 0;

@@ -18,7 +18,7 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
     /// <summary>Starts another cycle on the same nodes with the same volumes, discarding earlier placements.</summary>
     /// <param name="heldOn">Returns the resources held by tasks on a node, and the number of these tasks.</param>
     /// <returns>False when too much state has accumulated: create a new placer instead.</returns>
-    public bool TryBeginAgain(Func<NodeId, (ResourceAmount Held, int Tasks)> heldOn) => _set.TryBeginAgain(heldOn);
+    public bool TryReset(Func<NodeId, (ResourceAmount Held, int Tasks)> heldOn) => _set.TryReset(heldOn);
 
     /// <summary>Assigns a node to every slot of <paramref name="request"/>.</summary>
     public PlacementResult Place(PlacementRequest request)
@@ -31,13 +31,13 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
     }
 
     /// <summary>Rates every node for <paramref name="slot"/>. Places nothing.</summary>
-    public NodeRanking Survey(PlacementRequest request, PendingTask slot)
+    public NodeRanking RankNodes(PlacementRequest request, PendingTask slot)
     {
         var query = new PreparedPlacementRequest(_set, request);
         var report = new PlacementFailureReport(_set, query, slot);
         _set.Open(query.Tally);
-        List<NodeScore> scores = [.. new NodeRanker(_set, query, slot, PlacementRun.StartOf(_set, query, slot)).Rank(_ => true, _set.Nodes.Length)];
-        List<PlacementRejection> refusals = [.. _set.ByName.SelectMany(report.RefusalsOf)];
+        List<NodeScore> scores = [.. new NodeRanker(_set, query, slot, PlacementRun.GetStartPosition(_set, query, slot)).Rank(_ => true, _set.Nodes.Length)];
+        List<PlacementRejection> refusals = [.. _set.ByName.SelectMany(report.GetRejections)];
         _set.Close(query.Tally);
         return new NodeRanking(scores, refusals, request.Strategy);
     }
@@ -47,7 +47,7 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
     /// would make that task leave (drain, platform, constraints): paused or unreachable nodes keep their tasks, and the
     /// task's own reservation is ignored.
     /// </summary>
-    public EligibleNodes Eligible(PlacementRequest request)
+    public EligibleNodes FindEligibleNodes(PlacementRequest request)
     {
         var query = new PreparedPlacementRequest(_set, request);
         var report = new PlacementFailureReport(_set, query, new PendingTask(default, 0));
@@ -56,22 +56,22 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
         _set.Open(query.Tally);
         foreach (var index in _set.ByName)
         {
-            var candidate = query.CandidateAt(index, null);
+            var candidate = query.GetCandidate(index, null);
             var node = candidate.Load.Node;
-            var refusing = query.RefusingFilters(candidate);
+            var refusing = query.GetFailedFilters(candidate);
             if (candidate.ServiceTasks > 0)
-                refusing &= EvictingFilters(node);
+                refusing &= GetEvictingFilters(node);
             if (refusing == 0)
                 eligible.Add(node.Id);
             else
-                refusals.AddRange(report.RefusalsOf(index).Where(refusal => (refusing & (1 << (int)refusal.Filter)) != 0));
+                refusals.AddRange(report.GetRejections(index).Where(refusal => (refusing & (1 << (int)refusal.Filter)) != 0));
         }
 
         _set.Close(query.Tally);
         return new EligibleNodes(eligible, refusals);
     }
 
-    private static int EvictingFilters(Node node)
+    private static int GetEvictingFilters(Node node)
     {
         var evicting = (1 << (int)NodeFilterKind.Platform) | (1 << (int)NodeFilterKind.Constraint);
         return node.Availability == NodeAvailability.Drain ? evicting | (1 << (int)NodeFilterKind.Availability) : evicting;

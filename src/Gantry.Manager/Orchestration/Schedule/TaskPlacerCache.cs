@@ -18,16 +18,16 @@ internal sealed class TaskPlacerCache
     private NameTable<Volume>? _volumes;
     private bool _isAtWork;
 
-    /// <summary>Returns the placer for one cycle. Follow with <see cref="Rest"/>.</summary>
-    public TaskPlacer On(Snapshot state)
+    /// <summary>Returns the placer for one cycle. Follow with <see cref="EndCycle"/>.</summary>
+    public TaskPlacer BeginCycle(Snapshot state)
     {
         _state = state;
         var areSame = ReferenceEquals(state.Tables.Nodes, _nodes) && ReferenceEquals(state.Tables.Volumes, _volumes);
         (_nodes, _volumes) = (state.Tables.Nodes, state.Tables.Volumes);
 
         // If a failure interrupted a search, the placer still has temporary state of it, and must not be reused.
-        if (_placer is null || _isAtWork || !areSame || !_placer.TryBeginAgain(node => LoadOn(state, node)))
-            _placer = new TaskPlacer(SchedulerNodeBuilder.Of(() => _state));
+        if (_placer is null || _isAtWork || !areSame || !_placer.TryReset(node => LoadOn(state, node)))
+            _placer = new TaskPlacer(SchedulerNodeBuilder.Build(() => _state));
         _isAtWork = true;
         return _placer;
     }
@@ -36,7 +36,7 @@ internal sealed class TaskPlacerCache
     /// Ends the cycle and releases the snapshot: the next cycle may be hours away, and nothing else may need the
     /// snapshot any more.
     /// </summary>
-    public void Rest() => (_state, _isAtWork) = (Snapshot.Empty, false);
+    public void EndCycle() => (_state, _isAtWork) = (Snapshot.Empty, false);
 
     private static (ResourceAmount Held, int Tasks) LoadOn(Snapshot state, NodeId node)
     {

@@ -10,10 +10,10 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal static class TieBreaker
 {
-    public static ulong PlaceOf(string nodeName) => StableHash.Of(nodeName);
+    public static ulong GetRingPosition(string nodeName) => StableHash.Compute(nodeName);
 
-    public static ulong StartOf(string service, int slot) => StableHash.Of(service, "", slot);
+    public static ulong GetStartPosition(string service, int slot) => StableHash.Compute(service, "", slot);
 
     /// <summary>Lower is better.</summary>
-    public static ulong Distance(ulong start, ulong place) => unchecked(place - start);
+    public static ulong GetDistance(ulong start, ulong place) => unchecked(place - start);
 }

@@ -51,13 +51,13 @@ internal sealed class TournamentTree
     }
 
     /// <returns>The first position clockwise from <paramref name="start"/> that has the least key.</returns>
-    public int FirstLeast(int start)
+    public int FindFirstMin(int start)
     {
-        var place = NextLeast(start);
-        return place >= 0 ? place : NextLeast(0);
+        var place = FindNextMin(start);
+        return place >= 0 ? place : FindNextMin(0);
     }
 
-    private int NextLeast(int place)
+    private int FindNextMin(int place)
     {
         var least = _least;
         var key = least[1];

@@ -14,7 +14,7 @@ internal sealed class VolumeLocations
     }
 
     /// <returns>Empty when no node has data of the volume.</returns>
-    public IReadOnlyList<int> Of(string volume) => _homes.TryGetValue(volume, out var homes) ? homes : [];
+    public IReadOnlyList<int> GetNodes(string volume) => _homes.TryGetValue(volume, out var homes) ? homes : [];
 
     public bool Admit(string volume, int node) => !_homes.TryGetValue(volume, out var homes) || homes.Contains(node);
 }

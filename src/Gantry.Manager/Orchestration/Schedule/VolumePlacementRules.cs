@@ -12,7 +12,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 internal static class VolumePlacementRules
 {
     /// <summary>Whether the rules differ between the slots of a service, so that each needs a request of its own.</summary>
-    public static bool DifferBySlot(Service service, ContainerSpec container) =>
+    public static bool HasPerSlotRules(Service service, ContainerSpec container) =>
         !service.FileSpec.Mode.IsGlobal && service.GetVolumes(container).Any(name => VolumeNameTemplate.IsTemplate(name) || VolumeUse.NeedsVolumePerNode(service.Spec));
 
     /// <summary>Adds the rules of one slot to a request.</summary>
@@ -26,7 +26,7 @@ internal static class VolumePlacementRules
         {
             if (!use.IsPerNode && use.Volume.Homes.Count <= 1)
                 shared.Add(use.Volume.Name);
-            foreach (var (node, refusal) in FindRefusals(state, use))
+            foreach (var (node, refusal) in FindRejections(state, use))
                 refusals.TryAdd(node, refusal);
         }
 
@@ -39,7 +39,7 @@ internal static class VolumePlacementRules
         };
     }
 
-    private static IEnumerable<(NodeId Node, (string Reason, string Change) Refusal)> FindRefusals(Snapshot state, VolumeUse use)
+    private static IEnumerable<(NodeId Node, (string Reason, string Change) Refusal)> FindRejections(Snapshot state, VolumeUse use)
     {
         var volume = use.Volume;
         if (!use.IsPerNode && volume.Homes.Count == 1)
@@ -47,13 +47,13 @@ internal static class VolumePlacementRules
         List<Node> homes = [.. FindRequiredHomes(state, use).Select(home => state.Find(home.Node)).OfType<Node>()];
         return homes.Count > 0
             ? state.Nodes.Where(node => !homes.Contains(node)).Select(node => (node.Id, DescribeOtherHome(volume, homes, node)))
-            : state.Nodes.Select(node => (node.Id, Refusal: FindRefusalOfNewCopy(use, node))).Where(n => n.Refusal is not null).Select(n => (n.Id, n.Refusal!.Value));
+            : state.Nodes.Select(node => (node.Id, Refusal: FindNewCopyRejection(use, node))).Where(n => n.Refusal is not null).Select(n => (n.Id, n.Refusal!.Value));
     }
 
     // Restoring or moving the data to another home would replace that of another slot.
     private static (string Reason, string Change) DescribeOtherHome(Volume volume, List<Node> homes, Node node)
     {
-        var refusal = VolumeFilter.DescribeRefusal(volume.Name, homes, node, isPerNode: true);
+        var refusal = VolumeFilter.DescribeRejection(volume.Name, homes, node, isPerNode: true);
         return volume.FindHome(node.Id) is null ? refusal : (refusal.Reason, $"make {homes[0].Name} available, or add a node for this replica's copy of volume {volume.Name}");
     }
 
@@ -66,10 +66,10 @@ internal static class VolumePlacementRules
             return use.Volume.Homes;
         var rules = new LoadIndependentNodeRequirements(use.Service.Spec.Placement);
         return use.Volume.Homes.Where(home => use.Service.Spec.Container.SidecarOf is null && !use.GetSiblings(home).Any()
-            && state.Find(home.Node) is { } node && (rules.RefusingFilters(node) & ~(1 << (int)NodeFilterKind.State)) == 0);
+            && state.Find(home.Node) is { } node && (rules.GetFailedFilters(node) & ~(1 << (int)NodeFilterKind.State)) == 0);
     }
 
-    private static (string Reason, string Change)? FindRefusalOfNewCopy(VolumeUse use, Node node)
+    private static (string Reason, string Change)? FindNewCopyRejection(VolumeUse use, Node node)
     {
         var name = use.Volume.Name;
         if (use.Volume.StaleNodes.Contains(node.Id))

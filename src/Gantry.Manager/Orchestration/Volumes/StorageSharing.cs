@@ -62,5 +62,5 @@ internal static class StorageSharing
             : [];
     }
 
-    private static bool IsPerSlot(Mount mount) => mount.Source is { } source && SwarmPlaceholderExpander.Holds(source, SwarmPlaceholderExpander.TaskSlot);
+    private static bool IsPerSlot(Mount mount) => mount.Source is { } source && SwarmPlaceholderExpander.ContainsField(source, SwarmPlaceholderExpander.TaskSlot);
 }

@@ -89,9 +89,9 @@ internal static class VolumeHomeDecision
             : volume);
 
     private static Volume Place(VolumeUse use, NodeId node, List<NodeVolumeCopy> copies) =>
-        Bind(use.Volume.FindHome(node) is null && MayCreate(use, node, copies) ? use with { Volume = use.Volume.AddHome(node, VolumeHomeState.New, []) } : use, node);
+        Bind(use.Volume.FindHome(node) is null && CanCreate(use, node, copies) ? use with { Volume = use.Volume.AddHome(node, VolumeHomeState.New, []) } : use, node);
 
-    private static bool MayCreate(VolumeUse use, NodeId node, List<NodeVolumeCopy> copies)
+    private static bool CanCreate(VolumeUse use, NodeId node, List<NodeVolumeCopy> copies)
     {
         var volume = use.Volume;
         if (volume.Spec.External || volume.StaleNodes.Contains(node) || copies.Exists(c => c.Node.Id == node))

@@ -75,7 +75,7 @@ internal static class VolumeQueries
 
         /// <summary>Returns the slots of a service. The first one counts also with 0 replicas, since its data is still needed.</summary>
         public IEnumerable<(int Number, NodeId? Node)> GetSlots(Service service) => service.FileSpec.Mode.IsGlobal
-            ? state.TasksOf(service.Id).Where(t => t.IsLive).Select(t => (0, t.NodeId)).Distinct().DefaultIfEmpty()
+            ? state.GetTasks(service.Id).Where(t => t.IsLive).Select(t => (0, t.NodeId)).Distinct().DefaultIfEmpty()
             : Enumerable.Range(1, Math.Max(1, service.Spec.Replicas)).Select(slot => (slot, (NodeId?)null));
 
         /// <summary>Whether the node has reported that a restore of its copy has begun and not finished.</summary>
@@ -87,7 +87,7 @@ internal static class VolumeQueries
 
         /// <summary>Returns the tasks on a node that mount one of these volumes, and may be running.</summary>
         public IEnumerable<ServiceTask> FindHolders(NodeId node, IReadOnlyCollection<Volume> volumes) =>
-            state.TasksOn(node).Where(t => t.HoldsResources && state.GetUses(t).Any(use => volumes.Any(v => v.Name == use.Volume.Name)));
+            state.GetTasksOnNode(node).Where(t => t.HoldsResources && state.GetUses(t).Any(use => volumes.Any(v => v.Name == use.Volume.Name)));
 
         /// <summary>Returns the node's name, or its ID if it was removed.</summary>
         public string GetNodeName(NodeId node) => state.Find(node)?.Name ?? node.Value.Shown;

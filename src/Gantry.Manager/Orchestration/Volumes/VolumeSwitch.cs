@@ -30,7 +30,7 @@ internal sealed record VolumeSwitch(
     }
 
     /// <summary>Returns why a deploy with this change is refused, and what to do.</summary>
-    public string DescribeRefusal() =>
+    public string DescribeRejection() =>
         $"{Service} would start without its data at {Path}, which is in volume {string.Join(", ", Volumes)}. "
         + $"To keep the data, mount a volume with `name: \"{Source}\"` at that path. "
         + "To start empty, run 'gantry deploy' with --allow-empty-volumes.";

@@ -16,14 +16,14 @@ internal static class VolumeSwitchFinder
     private static IEnumerable<VolumeSwitch> FindInAdded(Snapshot state, StackSpec stack) =>
         from spec in stack.Services
         where !spec.Mode.IsJob && state.FindService(stack.Name, spec.Name) is not { IsRemoved: false }
-        from mount in spec.Container.Mounts.Where(mount => mount is { Type: MountType.Volume, Source: not null } && StartsEmpty(state, mount))
+        from mount in spec.Container.Mounts.Where(mount => mount is { Type: MountType.Volume, Source: not null } && WouldStartEmpty(state, mount))
         let source = AnonymousVolume.GetNameTemplate($"{stack.Name}_{spec.Name}", mount.Target)
         let volumes = FindExisting(state, source)
         where volumes.Count > 0
         select new VolumeSwitch($"{stack.Name}_{spec.Name}", mount.Target, source, volumes, mount) { NeedsConsent = true };
 
     private static IEnumerable<VolumeSwitch> FindInDeployed(Snapshot state, StackSpec stack, bool prune) =>
-        from service in state.ServicesOf(stack.Name)
+        from service in state.GetServices(stack.Name)
         where service is { IsRemoved: false, OneOffOf: null, FileSpec.Mode.IsJob: false }
         from mount in GetVolumeMounts(service).Where(mount => !mount.ReadOnly)
         let next = stack.Services.FirstOrDefault(spec => spec.Name == service.Name)
@@ -37,22 +37,22 @@ internal static class VolumeSwitchFinder
     private static ServiceSpec? FindRenamed(Snapshot state, StackSpec stack, Service removed) => stack.Services
         .Where(spec => !spec.Mode.IsJob && state.FindService(stack.Name, spec.Name) is not { IsRemoved: false })
         .Where(spec => GetRepository(spec.Container) == GetRepository(removed.Container))
-        .MaxBy(spec => spec.Container.VolumeNames().Any(name =>
+        .MaxBy(spec => spec.Container.GetVolumeNames().Any(name =>
             removed.GetVolumes(removed.Container).Any(old => VolumeNameTemplate.Matches(old, name))));
 
     private static VolumeSwitch? FindSwitch(Snapshot state, Service service, Mount mount, Service next)
     {
         var (source, path) = (mount.Source!, mount.Target.TrimEnd('/'));
         var replacement = FindReplacement(state, next, path);
-        if (replacement is { Type: MountType.Tmpfs } || (replacement is { Source: { } name } && Overlap(name, source)))
+        if (replacement is { Type: MountType.Tmpfs } || (replacement is { Source: { } name } && Overlaps(name, source)))
             return null;
         if (FindExisting(state, source) is not { Count: > 0 } volumes)
             return null;
-        var newPath = GetVolumeMounts(next).FirstOrDefault(other => Overlap(other.Source!, source))?.Target;
+        var newPath = GetVolumeMounts(next).FirstOrDefault(other => Overlaps(other.Source!, source))?.Target;
         return new VolumeSwitch(next.FullName, path, source, volumes, replacement)
         {
             NewPath = newPath,
-            NeedsConsent = newPath is null && !service.Container.VolumeNames().Contains(source) && StartsEmpty(state, replacement),
+            NeedsConsent = newPath is null && !service.Container.GetVolumeNames().Contains(source) && WouldStartEmpty(state, replacement),
         };
     }
 
@@ -65,7 +65,7 @@ internal static class VolumeSwitchFinder
     }
 
     // Gantry cannot know whether the user has copied the data to a host folder.
-    private static bool StartsEmpty(Snapshot state, Mount? mount) =>
+    private static bool WouldStartEmpty(Snapshot state, Mount? mount) =>
         mount is not { Source: { } name } || (mount.Type == MountType.Volume && FindExisting(state, name).Count == 0);
 
     private static IEnumerable<Mount> GetVolumeMounts(Service service) => service.Container.Mounts
@@ -79,9 +79,9 @@ internal static class VolumeSwitchFinder
             .Where(name => VolumeNameTemplate.Matches(template, name)).Distinct().Order(StringComparer.Ordinal),
     ];
 
-    private static bool Overlap(string one, string other) =>
+    private static bool Overlaps(string one, string other) =>
         VolumeNameTemplate.Matches(one, other) || VolumeNameTemplate.Matches(other, one);
 
     private static string GetRepository(ContainerSpec container) =>
-        ImageReferenceParser.NameOf(container.Image).Split('/')[^1];
+        ImageReferenceParser.GetRepository(container.Image).Split('/')[^1];
 }

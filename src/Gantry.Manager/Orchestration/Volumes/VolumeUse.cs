@@ -12,7 +12,7 @@ internal sealed record VolumeUse(Service Service, int Slot, Volume Volume, bool 
     public bool IsGlobal => Service.FileSpec.Mode.IsGlobal;
 
     /// <summary>Each slot keeps to a node of its own, instead of all sharing one copy.</summary>
-    public bool IsPerSlot => !IsOwn && KeepsSlotsApart(Service.Spec);
+    public bool IsPerSlot => !IsOwn && SeparatesSlots(Service.Spec);
 
     /// <summary>The volume has separate data on each node where the service runs.</summary>
     public bool IsPerNode => IsGlobal || (!IsOwn && NeedsVolumePerNode(Service.Spec));
@@ -29,7 +29,7 @@ internal sealed record VolumeUse(Service Service, int Slot, Volume Volume, bool 
     private string KeyPrefix => $"{Service.Stack}_{Service.OneOffOf ?? Service.Name}.";
 
     /// <summary>Whether a plain named volume of the service is a separate one on each node, as in Swarm.</summary>
-    public static bool NeedsVolumePerNode(ServiceSpec service) => service.Mode.IsGlobal || (KeepsSlotsApart(service) && service.Replicas > 1);
+    public static bool NeedsVolumePerNode(ServiceSpec service) => service.Mode.IsGlobal || (SeparatesSlots(service) && service.Replicas > 1);
 
     /// <summary>Returns the home whose data the slot needs; null if it may get a new one, or has a choice.</summary>
     /// <param name="node">The node of its task, if it has one.</param>
@@ -41,6 +41,6 @@ internal sealed record VolumeUse(Service Service, int Slot, Volume Volume, bool 
         key.StartsWith(KeyPrefix, StringComparison.Ordinal) && key[KeyPrefix.Length..].All(char.IsAsciiDigit));
 
     // A sidecar runs wherever the task of its host service does.
-    private static bool KeepsSlotsApart(ServiceSpec service) =>
+    private static bool SeparatesSlots(ServiceSpec service) =>
         !service.Mode.IsGlobal && (service.Placement.MaxReplicasPerNode > 0 || service.Container.SidecarOf is not null);
 }

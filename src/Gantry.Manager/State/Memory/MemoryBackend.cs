@@ -20,8 +20,8 @@ internal sealed class MemoryBackend(CommitSizeLimits? limits = null) : IStateBac
         {
             var objects =
                 from kind in Enum.GetValues<StoredObjectKind>()
-                from row in _state.Tables.Of(kind).Rows
-                select new StoredObject(kind, row.ModifiedAt, ObjectTypeRegistry.Of(kind).Write(row.Value));
+                from row in _state.Tables.GetTable(kind).Rows
+                select new StoredObject(kind, row.ModifiedAt, ObjectTypeRegistry.GetDescriptor(kind).Write(row.Value));
             return Task.FromResult(new StoredState(_state.Revision, [.. objects]));
         }
     }

@@ -26,7 +26,7 @@ internal sealed class DatabaseConnection : IDisposable
         Open($"file:{Uri.EscapeDataString(path)}?immutable=1", raw.SQLITE_OPEN_READONLY | raw.SQLITE_OPEN_URI);
 
     /// <summary>Reads the file including a log left by a crash, and modifies neither.</summary>
-    public static DatabaseConnection OpenBesideLog(string path)
+    public static DatabaseConnection OpenReadOnlyWithLog(string path)
     {
         var database = Open(path);
         try
@@ -60,7 +60,7 @@ internal sealed class DatabaseConnection : IDisposable
     public long ReadNumber(string sql)
     {
         using var statement = Prepare(sql);
-        return statement.Step() ? statement.Number(0) : 0;
+        return statement.Step() ? statement.GetInt64(0) : 0;
     }
 
     public List<string> ReadTexts(string sql)
@@ -68,7 +68,7 @@ internal sealed class DatabaseConnection : IDisposable
         using var statement = Prepare(sql);
         var texts = new List<string>();
         while (statement.Step())
-            texts.Add(statement.Text(0));
+            texts.Add(statement.GetString(0));
         return texts;
     }
 

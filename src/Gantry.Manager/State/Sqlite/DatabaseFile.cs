@@ -28,7 +28,7 @@ internal sealed class DatabaseFile : IDisposable
     public long LogBytes => new FileInfo(LogPath) is { Exists: true } log ? log.Length : 0;
 
     /// <exception cref="StoreOpenException">Another process has it.</exception>
-    public static DatabaseFile Hold(string path)
+    public static DatabaseFile Acquire(string path)
     {
         if (System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) is { } folder)
             Directory.CreateDirectory(folder, OwnerOnly | UnixFileMode.UserExecute);
@@ -75,12 +75,12 @@ internal sealed class DatabaseFile : IDisposable
     public DatabaseConnection OpenToLook()
     {
         CheckHeader();
-        var database = LogBytes == 0 ? DatabaseConnection.OpenImmutable(Path) : DatabaseConnection.OpenBesideLog(Path);
+        var database = LogBytes == 0 ? DatabaseConnection.OpenImmutable(Path) : DatabaseConnection.OpenReadOnlyWithLog(Path);
         try
         {
             CheckSchema(database);
             if (database.ReadTexts("PRAGMA quick_check(1)") is not ["ok"] and var problems)
-                throw Damaged(string.Join("; ", problems));
+                throw CreateCorruptionError(string.Join("; ", problems));
             return database;
         }
         catch
@@ -90,7 +90,7 @@ internal sealed class DatabaseFile : IDisposable
         }
     }
 
-    public StoreOpenException Damaged(string what, Exception? inner = null) =>
+    public StoreOpenException CreateCorruptionError(string what, Exception? inner = null) =>
         new($"The database '{Path}' is damaged: {what}. Nothing was changed. Restore a backup, or move the file away to start with an empty database. Running containers are not affected.", inner);
 
     /// <summary>Releases a store that was refused, and leaves no files beside it.</summary>
@@ -114,7 +114,7 @@ internal sealed class DatabaseFile : IDisposable
         if (!header[..length].StartsWith(Magic))
             throw new StoreOpenException($"'{Path}' is not an SQLite database. Restore a backup, or move the file away to start with an empty database.");
         if (length < header.Length || BinaryPrimitives.ReadUInt16BigEndian(header[18..]) != 0x0202)
-            throw Damaged("its header was not written by Gantry");
+            throw CreateCorruptionError("its header was not written by Gantry");
     }
 
     private void CheckSchema(DatabaseConnection database)
@@ -122,7 +122,7 @@ internal sealed class DatabaseFile : IDisposable
         if (database.ReadNumber("PRAGMA application_id") != Schema.ApplicationId)
             throw new StoreOpenException($"'{Path}' is the database of another program. Move the file away, or use a different --data-dir.");
 
-        var version = SchemaUpgrader.VersionOf(database);
+        var version = SchemaUpgrader.ReadVersion(database);
         if (version > Schema.Version)
         {
             throw new StoreOpenException(
@@ -130,7 +130,7 @@ internal sealed class DatabaseFile : IDisposable
         }
 
         var tables = database.ReadTexts("SELECT sql FROM sqlite_schema ORDER BY name");
-        if (!tables.SequenceEqual(SchemaUpgrader.TablesOf(version)))
-            throw Damaged("its tables do not match its schema version");
+        if (!tables.SequenceEqual(SchemaUpgrader.GetTables(version)))
+            throw CreateCorruptionError("its tables do not match its schema version");
     }
 }

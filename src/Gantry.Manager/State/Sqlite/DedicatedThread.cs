@@ -18,7 +18,7 @@ internal sealed class DedicatedThread : IAsyncDisposable
     public Task<T> RunAsync<T>(Func<T> work)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        HandIn(() =>
+        Enqueue(() =>
         {
             try
             {
@@ -48,7 +48,7 @@ internal sealed class DedicatedThread : IAsyncDisposable
         await _ended.Task;
     }
 
-    private void HandIn(Action work)
+    private void Enqueue(Action work)
     {
         lock (_lock)
         {
@@ -60,13 +60,13 @@ internal sealed class DedicatedThread : IAsyncDisposable
 
     private void Run()
     {
-        while (Next() is { } work)
+        while (Dequeue() is { } work)
             work();
         _ended.SetResult();
     }
 
     /// <returns>Null when the thread is closed and the queue is empty.</returns>
-    private Action? Next()
+    private Action? Dequeue()
     {
         // A BlockingCollection would poll dozens of times for more work before it sleeps, after each commit.
         lock (_lock)

@@ -9,7 +9,7 @@ namespace Gantry.Manager.State.Sqlite;
 /// </summary>
 internal static class RowChecksum
 {
-    public static long Of(long first, long second, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public static long Compute(long first, long second, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var crc = BitOperations.Crc32C(BitOperations.Crc32C(~0u, (ulong)first), (ulong)second);
 

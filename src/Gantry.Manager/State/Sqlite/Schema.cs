@@ -33,15 +33,15 @@ internal static class Schema
         database.Execute("BEGIN");
         foreach (var table in Tables)
             database.Execute(table);
-        database.Execute($"INSERT INTO meta VALUES (1, 1, 0, 0, {MetaChecksum(ClusterRevision.First, 0)})");
+        database.Execute($"INSERT INTO meta VALUES (1, 1, 0, 0, {ComputeMetaChecksum(ClusterRevision.First, 0)})");
         database.Execute($"PRAGMA application_id={ApplicationId}");
         database.Execute($"PRAGMA user_version={Version}");
         database.Execute("COMMIT");
     }
 
     /// <summary>The place of an object's row: tasks of one node are stored together.</summary>
-    public static string PlaceOf(object? entity) => entity is ServiceTask { NodeId: { } node } ? node.ToString() : "";
+    public static string GetPartition(object? entity) => entity is ServiceTask { NodeId: { } node } ? node.ToString() : "";
 
     /// <param name="objects">The number of rows, so that a lost row is detected.</param>
-    public static long MetaChecksum(ClusterRevision revision, long objects) => RowChecksum.Of(revision.Epoch, revision.Number, [], BitConverter.GetBytes(objects));
+    public static long ComputeMetaChecksum(ClusterRevision revision, long objects) => RowChecksum.Compute(revision.Epoch, revision.Number, [], BitConverter.GetBytes(objects));
 }

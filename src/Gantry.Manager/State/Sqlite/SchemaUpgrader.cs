@@ -12,7 +12,7 @@ internal static class SchemaUpgrader
         "value TEXT NOT NULL, PRIMARY KEY (kind, key)) WITHOUT ROWID";
 
     /// <summary>The tables of a schema version, in the order in which SQLite lists them; empty for an unknown version.</summary>
-    public static IReadOnlyList<string> TablesOf(long version) => version switch
+    public static IReadOnlyList<string> GetTables(long version) => version switch
     {
         Schema.Version => Schema.Tables,
         ByKeyAlone => [.. Schema.Tables.SkipLast(1), ObjectsByKeyAlone],
@@ -24,12 +24,12 @@ internal static class SchemaUpgrader
     /// checksums.
     /// </summary>
     public static Statement PrepareObjects(DatabaseConnection database) => database.Prepare(
-        $"SELECT kind, {(VersionOf(database) == ByKeyAlone ? "key" : "place || '/' || key")}, modified, checksum, value FROM objects");
+        $"SELECT kind, {(ReadVersion(database) == ByKeyAlone ? "key" : "place || '/' || key")}, modified, checksum, value FROM objects");
 
     /// <summary>Upgrades atomically. Does nothing to a store of the newest version.</summary>
     public static void Apply(DatabaseConnection database)
     {
-        if (VersionOf(database) != ByKeyAlone)
+        if (ReadVersion(database) != ByKeyAlone)
             return;
 
         database.Execute("BEGIN IMMEDIATE");
@@ -49,7 +49,7 @@ internal static class SchemaUpgrader
         }
     }
 
-    public static long VersionOf(DatabaseConnection database) => database.ReadNumber("PRAGMA user_version");
+    public static long ReadVersion(DatabaseConnection database) => database.ReadNumber("PRAGMA user_version");
 
     private static void Copy(DatabaseConnection database)
     {
@@ -58,11 +58,11 @@ internal static class SchemaUpgrader
         Span<byte> buffer = stackalloc byte[SqliteRowKey.MostBytes];
         while (rows.Step())
         {
-            var (kind, modified) = (rows.Number(0), rows.Number(2));
-            var place = Schema.PlaceOf(ObjectTypeRegistry.Of((StoredObjectKind)kind).Read(rows.Bytes(3)));
-            var name = SqliteRowKey.Of(place, rows.Text(1), buffer);
+            var (kind, modified) = (rows.GetInt64(0), rows.GetInt64(2));
+            var place = Schema.GetPartition(ObjectTypeRegistry.GetDescriptor((StoredObjectKind)kind).Read(rows.GetBytes(3)));
+            var name = SqliteRowKey.Create(place, rows.GetString(1), buffer);
             put.Bind(1, kind).Bind(2, name.Place).Bind(3, name.Key).Bind(4, modified)
-                .Bind(5, RowChecksum.Of(kind, modified, name.Whole, rows.Bytes(3))).Bind(6, rows.Bytes(3)).Run();
+                .Bind(5, RowChecksum.Compute(kind, modified, name.Whole, rows.GetBytes(3))).Bind(6, rows.GetBytes(3)).Run();
         }
     }
 }

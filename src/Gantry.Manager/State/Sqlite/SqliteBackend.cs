@@ -21,20 +21,20 @@ internal sealed class SqliteBackend(string path) : IStateBackend
 
     public Task CommitAsync(WriteBatch batch) => _writing.RunAsync(() =>
     {
-        if (Writer().Commit(batch))
-            _checkpoint = _background.RunAsync(() => Reader().Checkpoint());
+        if (GetWriter().Commit(batch))
+            _checkpoint = _background.RunAsync(() => GetReader().Checkpoint());
         return true;
     });
 
     public Task<IReadOnlyList<EventBatch>> ReadEventsAsync(EventQuery query, CancellationToken ct) =>
-        _background.RunAsync(() => Reader().ReadEvents(query, ct));
+        _background.RunAsync(() => GetReader().ReadEvents(query, ct));
 
     public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(long after, long until, int limit, CancellationToken ct) =>
-        _background.RunAsync(() => Reader().ReadEventRows(after, until, limit));
+        _background.RunAsync(() => GetReader().ReadEventRows(after, until, limit));
 
     public Task RemoveEventsAsync(long until, CancellationToken ct) => _writing.RunAsync(() =>
     {
-        Writer().RemoveEvents(until);
+        GetWriter().RemoveEvents(until);
         return true;
     });
 
@@ -56,10 +56,10 @@ internal sealed class SqliteBackend(string path) : IStateBackend
 
     private DatabaseFile File => _file ?? throw new InvalidOperationException("The store has not been loaded yet: call LoadAsync first.");
 
-    private SqliteBackgroundConnection Reader() => _reader ??= new SqliteBackgroundConnection(File);
+    private SqliteBackgroundConnection GetReader() => _reader ??= new SqliteBackgroundConnection(File);
 
     // Opened by the first write: until then the loaded store may still be refused, and the file must remain unchanged.
-    private StoreWriter Writer()
+    private StoreWriter GetWriter()
     {
         _writer ??= StoreWriter.Open(File, _objects);
         _writing.RunWhenIdle(_writer.ReleaseCache);
@@ -69,7 +69,7 @@ internal sealed class SqliteBackend(string path) : IStateBackend
     private StoredState Load()
     {
         SqliteLibraryLoader.EnsureLoaded();
-        var file = DatabaseFile.Hold(path);
+        var file = DatabaseFile.Acquire(path);
         try
         {
             file.CreateIfMissing();
@@ -85,7 +85,7 @@ internal sealed class SqliteBackend(string path) : IStateBackend
         }
         catch (SqliteException unreadable)
         {
-            throw file.Damaged(unreadable.Message, unreadable);
+            throw file.CreateCorruptionError(unreadable.Message, unreadable);
         }
         finally
         {

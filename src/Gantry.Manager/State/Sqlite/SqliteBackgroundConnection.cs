@@ -25,21 +25,21 @@ internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposabl
         }
     }
 
-    public IReadOnlyList<EventBatch> ReadEvents(EventQuery query, CancellationToken ct) => InTerms(() => Read(query, ct));
+    public IReadOnlyList<EventBatch> ReadEvents(EventQuery query, CancellationToken ct) => TranslateErrors(() => Read(query, ct));
 
-    public IReadOnlyList<EventBatchRow> ReadEventRows(long after, long until, int limit) => InTerms(() =>
+    public IReadOnlyList<EventBatchRow> ReadEventRows(long after, long until, int limit) => TranslateErrors(() =>
     {
         using var rows = Connection.Prepare("SELECT revision, at, count, value FROM events WHERE revision > ?1 AND revision <= ?2 ORDER BY revision LIMIT ?3");
         rows.Bind(1, after).Bind(2, until).Bind(3, limit);
         var found = new List<EventBatchRow>();
         while (rows.Step())
-            found.Add(new EventBatchRow(rows.Number(0), DateTimeOffset.FromUnixTimeMilliseconds(rows.Number(1)), (int)rows.Number(2), rows.Bytes(3).ToArray()));
+            found.Add(new EventBatchRow(rows.GetInt64(0), DateTimeOffset.FromUnixTimeMilliseconds(rows.GetInt64(1)), (int)rows.GetInt64(2), rows.GetBytes(3).ToArray()));
         return found;
     });
 
     public void Dispose() => _database?.Dispose();
 
-    private static List<T> InTerms<T>(Func<List<T>> read)
+    private static List<T> TranslateErrors<T>(Func<List<T>> read)
     {
         try
         {
@@ -63,10 +63,10 @@ internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposabl
         {
             ct.ThrowIfCancellationRequested();
             if (!EventBatchRowMapper.IsSound(rows))
-                throw new StoreUnavailableException(StoreFailureReason.Io, $"The events at revision {rows.Number(0)} are damaged. Restore the database from a backup.");
+                throw new StoreUnavailableException(StoreFailureReason.Io, $"The events at revision {rows.GetInt64(0)} are damaged. Restore the database from a backup.");
 
-            var batch = JsonWithoutDefaults.Read<EventBatch>(rows.Bytes(4));
-            var taken = batch.Events.Count(query.Takes);
+            var batch = JsonWithoutDefaults.Read<EventBatch>(rows.GetBytes(4));
+            var taken = batch.Events.Count(query.Matches);
             if (taken == 0)
                 continue;
             batches.Add(batch);

@@ -46,12 +46,12 @@ internal sealed class Statement(DatabaseConnection database, sqlite3_stmt handle
         }
     }
 
-    public long Number(int column) => raw.sqlite3_column_int64(handle, column);
+    public long GetInt64(int column) => raw.sqlite3_column_int64(handle, column);
 
     /// <summary>Valid until the next step.</summary>
-    public ReadOnlySpan<byte> Bytes(int column) => raw.sqlite3_column_blob(handle, column);
+    public ReadOnlySpan<byte> GetBytes(int column) => raw.sqlite3_column_blob(handle, column);
 
-    public string Text(int column) => Encoding.UTF8.GetString(Bytes(column));
+    public string GetString(int column) => Encoding.UTF8.GetString(GetBytes(column));
 
     public void Dispose() => handle.Dispose();
 }

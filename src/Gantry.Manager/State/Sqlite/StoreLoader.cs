@@ -11,7 +11,7 @@ internal static class StoreLoader
         var (revision, count) = ReadMeta(file, database);
         var objects = ReadObjects(file, database, revision);
         if (objects.Count != count)
-            throw file.Damaged($"it contains {objects.Count} objects instead of {count}");
+            throw file.CreateCorruptionError($"it contains {objects.Count} objects instead of {count}");
 
         CheckEvents(file, database, revision);
         return new StoredState(revision, objects);
@@ -21,13 +21,13 @@ internal static class StoreLoader
     {
         using var rows = database.Prepare("SELECT epoch, revision, objects, checksum FROM meta WHERE id = 1");
         if (!rows.Step())
-            throw file.Damaged("its revision is missing");
+            throw file.CreateCorruptionError("its revision is missing");
 
-        var revision = new ClusterRevision(rows.Number(0), rows.Number(1));
-        var objects = rows.Number(2);
-        return Schema.MetaChecksum(revision, objects) == rows.Number(3)
+        var revision = new ClusterRevision(rows.GetInt64(0), rows.GetInt64(1));
+        var objects = rows.GetInt64(2);
+        return Schema.ComputeMetaChecksum(revision, objects) == rows.GetInt64(3)
             ? (revision, objects)
-            : throw file.Damaged("the checksum of its revision is wrong");
+            : throw file.CreateCorruptionError("the checksum of its revision is wrong");
     }
 
     private static List<StoredObject> ReadObjects(DatabaseFile file, DatabaseConnection database, ClusterRevision last)
@@ -36,10 +36,10 @@ internal static class StoreLoader
         using var rows = SchemaUpgrader.PrepareObjects(database);
         while (rows.Step())
         {
-            var (kind, modified) = (rows.Number(0), rows.Number(2));
-            if (RowChecksum.Of(kind, modified, rows.Bytes(1), rows.Bytes(4)) != rows.Number(3) || modified > last.Number)
-                throw file.Damaged($"the checksum of object '{rows.Text(1)}' (kind {kind}) is wrong");
-            objects.Add(new StoredObject((StoredObjectKind)kind, modified, rows.Bytes(4).ToArray()));
+            var (kind, modified) = (rows.GetInt64(0), rows.GetInt64(2));
+            if (RowChecksum.Compute(kind, modified, rows.GetBytes(1), rows.GetBytes(4)) != rows.GetInt64(3) || modified > last.Number)
+                throw file.CreateCorruptionError($"the checksum of object '{rows.GetString(1)}' (kind {kind}) is wrong");
+            objects.Add(new StoredObject((StoredObjectKind)kind, modified, rows.GetBytes(4).ToArray()));
         }
 
         return objects;
@@ -50,8 +50,8 @@ internal static class StoreLoader
         using var rows = database.Prepare("SELECT revision, at, count, checksum, value FROM events");
         while (rows.Step())
         {
-            if (!EventBatchRowMapper.IsSound(rows) || rows.Number(0) > last.Number)
-                throw file.Damaged($"the checksum of the events of revision {rows.Number(0)} is wrong");
+            if (!EventBatchRowMapper.IsSound(rows) || rows.GetInt64(0) > last.Number)
+                throw file.CreateCorruptionError($"the checksum of the events of revision {rows.GetInt64(0)} is wrong");
         }
     }
 }
@@ -70,7 +70,7 @@ internal readonly ref struct SqliteRowKey(ReadOnlySpan<byte> whole, int placeLen
     public ReadOnlySpan<byte> Key => Whole[(placeLength + 1)..];
 
     /// <param name="buffer">Holds the name, which is valid until the buffer is reused.</param>
-    public static SqliteRowKey Of(string place, string key, Span<byte> buffer)
+    public static SqliteRowKey Create(string place, string key, Span<byte> buffer)
     {
         var placeLength = Encoding.UTF8.GetBytes(place, buffer);
         buffer[placeLength] = (byte)'/';

@@ -34,7 +34,7 @@ internal sealed class StoreWriter : IDisposable
     }
 
     /// <param name="objects">The number of objects in the store.</param>
-    public static StoreWriter Open(DatabaseFile file, long objects) => InTerms(() =>
+    public static StoreWriter Open(DatabaseFile file, long objects) => TranslateErrors(() =>
     {
         var database = DatabaseConnection.Open(file.Path);
         try
@@ -58,10 +58,10 @@ internal sealed class StoreWriter : IDisposable
     /// <exception cref="StoreUnavailableException">Nothing was saved.</exception>
     public bool Commit(WriteBatch batch)
     {
-        InTransaction(() => Write(batch));
-        _objects += Growth(batch);
+        RunInTransaction(() => Write(batch));
+        _objects += ComputeGrowth(batch);
         if (_file.LogBytes > LongestLogBytes)
-            CutLog();
+            TruncateLog();
 
         _sinceCheckpoint += batch.Writes.Sum(w => PageBytes + (w.Write.Bytes?.Length ?? 0));
         if (_sinceCheckpoint < CheckpointEveryBytes)
@@ -71,7 +71,7 @@ internal sealed class StoreWriter : IDisposable
         return true;
     }
 
-    public void RemoveEvents(long until) => InTransaction(() => _database.Execute($"DELETE FROM events WHERE revision <= {until}"));
+    public void RemoveEvents(long until) => RunInTransaction(() => _database.Execute($"DELETE FROM events WHERE revision <= {until}"));
 
     /// <summary>Frees the cached pages, up to 32 MiB, which SQLite would keep until the connection is closed.</summary>
     public void ReleaseCache()
@@ -95,7 +95,7 @@ internal sealed class StoreWriter : IDisposable
         _database.Dispose();
     }
 
-    private static long Growth(WriteBatch batch)
+    private static long ComputeGrowth(WriteBatch batch)
     {
         var growth = 0;
         foreach (var (write, _) in batch.Writes)
@@ -109,7 +109,7 @@ internal sealed class StoreWriter : IDisposable
         return growth;
     }
 
-    private static T InTerms<T>(Func<T> work)
+    private static T TranslateErrors<T>(Func<T> work)
     {
         try
         {
@@ -125,7 +125,7 @@ internal sealed class StoreWriter : IDisposable
         }
     }
 
-    private void InTransaction(Action work) => InTerms(() =>
+    private void RunInTransaction(Action work) => TranslateErrors(() =>
     {
         _database.Execute("BEGIN IMMEDIATE");
         try
@@ -144,9 +144,9 @@ internal sealed class StoreWriter : IDisposable
 
     private void Write(WriteBatch batch)
     {
-        var objects = _objects + Growth(batch);
+        var objects = _objects + ComputeGrowth(batch);
         var after = batch.After.Revision;
-        _moveOn.Bind(1, after.Epoch).Bind(2, after.Number).Bind(3, objects).Bind(4, Schema.MetaChecksum(after, objects))
+        _moveOn.Bind(1, after.Epoch).Bind(2, after.Number).Bind(3, objects).Bind(4, Schema.ComputeMetaChecksum(after, objects))
             .Bind(5, batch.Previous.Epoch).Bind(6, batch.Previous.Number).Run();
         if (_database.Changes != 1)
             throw new StoreUnavailableException(StoreFailureReason.Lost, $"Another process has written to the database '{_file.Path}': it is no longer at revision {batch.Previous}.");
@@ -165,22 +165,22 @@ internal sealed class StoreWriter : IDisposable
     private void Write(StoreWrite write, long modifiedAt, Span<byte> buffer)
     {
         var kind = (long)write.Key.Kind;
-        var place = Schema.PlaceOf(write.Value);
-        if (write.Old is not null && (write.Value is null || Schema.PlaceOf(write.Old) != place))
+        var place = Schema.GetPartition(write.Value);
+        if (write.Old is not null && (write.Value is null || Schema.GetPartition(write.Old) != place))
         {
-            var old = SqliteRowKey.Of(Schema.PlaceOf(write.Old), write.Key.Text, buffer);
+            var old = SqliteRowKey.Create(Schema.GetPartition(write.Old), write.Key.Text, buffer);
             _remove.Bind(1, kind).Bind(2, old.Place).Bind(3, old.Key).Run();
         }
 
         if (write.Bytes is { } value)
         {
-            var name = SqliteRowKey.Of(place, write.Key.Text, buffer);
+            var name = SqliteRowKey.Create(place, write.Key.Text, buffer);
             _put.Bind(1, kind).Bind(2, name.Place).Bind(3, name.Key).Bind(4, modifiedAt)
-                .Bind(5, RowChecksum.Of(kind, modifiedAt, name.Whole, value)).Bind(6, value).Run();
+                .Bind(5, RowChecksum.Compute(kind, modifiedAt, name.Whole, value)).Bind(6, value).Run();
         }
     }
 
-    private void CutLog()
+    private void TruncateLog()
     {
         try
         {

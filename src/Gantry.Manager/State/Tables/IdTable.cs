@@ -17,9 +17,9 @@ internal sealed class IdTable<T> : ObjectTable
         _rows = rows;
     }
 
-    public override IEnumerable<VersionedValue<object>> Rows => _rows.Leaves().Select(r => new VersionedValue<object>(r.Value, r.ModifiedAt));
+    public override IEnumerable<VersionedValue<object>> Rows => _rows.EnumerateLeaves().Select(r => new VersionedValue<object>(r.Value, r.ModifiedAt));
 
-    public IEnumerable<T> Values => _rows.Leaves().Select(r => r.Value);
+    public IEnumerable<T> Values => _rows.EnumerateLeaves().Select(r => r.Value);
 
     public T? Find(RandomId id) => _rows.Find(id)?.Value;
 
@@ -29,11 +29,11 @@ internal sealed class IdTable<T> : ObjectTable
     public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit) =>
         value is null ? Without(key.Id, edit) : With(new StoredRecord<T>(key.Id, (T)value, modifiedAt), edit);
 
-    public IdTable<T> With(StoredRecord<T> row, InPlaceEditToken edit) => Changed(_rows.With(row, edit), edit);
+    public IdTable<T> With(StoredRecord<T> row, InPlaceEditToken edit) => WithRows(_rows.With(row, edit), edit);
 
-    public IdTable<T> Without(RandomId id, InPlaceEditToken edit) => Changed(_rows.Without(id, edit), edit);
+    public IdTable<T> Without(RandomId id, InPlaceEditToken edit) => WithRows(_rows.Without(id, edit), edit);
 
-    private IdTable<T> Changed(IdTrie<StoredRecord<T>> rows, InPlaceEditToken edit)
+    private IdTable<T> WithRows(IdTrie<StoredRecord<T>> rows, InPlaceEditToken edit)
     {
         if (_owner != edit)
             return new IdTable<T>(edit, rows);

@@ -20,14 +20,14 @@ internal readonly struct IdTrie<TLeaf>
 
     public TLeaf? Find(RandomId id) => (TLeaf?)_root?.Find(id);
 
-    public IdTrie<TLeaf> With(TLeaf leaf, InPlaceEditToken edit) => new((_root ?? TrieNode.Empty(edit)).With(leaf, 0, edit));
+    public IdTrie<TLeaf> With(TLeaf leaf, InPlaceEditToken edit) => new((_root ?? TrieNode.CreateEmpty(edit)).With(leaf, 0, edit));
 
     public IdTrie<TLeaf> Without(RandomId id, InPlaceEditToken edit) => new(_root?.Without(id, 0, edit));
 
     /// <summary>Ordered by id. The trie must not be modified under an edit meanwhile.</summary>
-    public IEnumerable<TLeaf> Leaves() => _root is null ? [] : LeavesOf(_root);
+    public IEnumerable<TLeaf> EnumerateLeaves() => _root is null ? [] : EnumerateLeaves(_root);
 
-    private static IEnumerable<TLeaf> LeavesOf(TrieNode root)
+    private static IEnumerable<TLeaf> EnumerateLeaves(TrieNode root)
     {
         var path = new (TrieNode Node, int Next)[Levels];
         path[0] = (root, 0);

@@ -15,7 +15,7 @@ internal sealed class NameIndex<TOrder, T>(ImmutableSortedDictionary<string, Imm
         ? ImmutableSortedDictionary.Create<TOrder, T>((IComparer<TOrder>)(object)StringComparer.Ordinal)
         : ImmutableSortedDictionary<TOrder, T>.Empty;
 
-    public IEnumerable<T> Of(string group) => groups.TryGetValue(group, out var members) ? members.Values : [];
+    public IEnumerable<T> GetGroup(string group) => groups.TryGetValue(group, out var members) ? members.Values : [];
 
     public T? Find(string group, TOrder order) => groups.TryGetValue(group, out var members) ? members.GetValueOrDefault(order) : null;
 

@@ -32,7 +32,7 @@ internal sealed class NameTable<T>(ImmutableSortedDictionary<string, VersionedVa
 /// </summary>
 internal readonly record struct ServiceSortKey(string Stack, string Service, ServiceId Id) : IComparable<ServiceSortKey>
 {
-    public static ServiceSortKey Of(ServiceTask task) => new(task.Stack, task.Service, task.ServiceId);
+    public static ServiceSortKey FromTask(ServiceTask task) => new(task.Stack, task.Service, task.ServiceId);
 
     public int CompareTo(ServiceSortKey other)
     {

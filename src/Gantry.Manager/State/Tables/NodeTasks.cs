@@ -36,14 +36,14 @@ internal sealed class NodeTasks : TrieLeaf
 
     public (long CpuNanos, long MemoryBytes, int Tasks) Load => (_cpuNanos, _memoryBytes, Holding);
 
-    public static NodeTasks None(RandomId node, InPlaceEditToken edit) => new(node, edit, new SharedArray(edit, Spare));
+    public static NodeTasks CreateEmpty(RandomId node, InPlaceEditToken edit) => new(node, edit, new SharedArray(edit, Spare));
 
     /// <summary>Ordered by id.</summary>
-    public IEnumerable<ServiceTask> All() => _array.Tasks.Take(_count).OrderBy(t => t.Id);
+    public IEnumerable<ServiceTask> GetAll() => _array.Tasks.Take(_count).OrderBy(t => t.Id);
 
     public NodeTasks With(ServiceTask task, InPlaceEditToken edit)
     {
-        var changed = OwnedBy(edit);
+        var changed = ToEditable(edit);
         if (!changed._array.TryAdd(task, changed._count))
         {
             changed._array = changed._array.Copy(changed._count, Spare + (changed._count / 4), edit);
@@ -57,29 +57,29 @@ internal sealed class NodeTasks : TrieLeaf
 
     public NodeTasks Without(ServiceTask task, InPlaceEditToken edit)
     {
-        var changed = OwnedBy(edit);
-        changed.OwnArray(edit).Remove(changed.PositionOf(task), changed._count--);
+        var changed = ToEditable(edit);
+        changed.GetEditableArray(edit).Remove(changed.FindPosition(task), changed._count--);
         changed.Count(task, -1);
         return changed;
     }
 
     /// <summary>Replaces a task in one step instead of removing and adding it: most changes do not move a task.</summary>
-    public NodeTasks Replaced(ServiceTask old, ServiceTask task, InPlaceEditToken edit)
+    public NodeTasks Replace(ServiceTask old, ServiceTask task, InPlaceEditToken edit)
     {
-        var changed = OwnedBy(edit);
-        changed.OwnArray(edit).Tasks[changed.PositionOf(old)] = task;
+        var changed = ToEditable(edit);
+        changed.GetEditableArray(edit).Tasks[changed.FindPosition(old)] = task;
         changed.Count(old, -1);
         changed.Count(task, 1);
         return changed;
     }
 
-    private NodeTasks OwnedBy(InPlaceEditToken edit) => _owner == edit
+    private NodeTasks ToEditable(InPlaceEditToken edit) => _owner == edit
         ? this
         : new NodeTasks(Id, edit, _array) { _count = _count, _cpuNanos = _cpuNanos, _memoryBytes = _memoryBytes, _pids = _pids, Holding = Holding };
 
-    private SharedArray OwnArray(InPlaceEditToken edit) => _array = _array.Owner == edit ? _array : _array.Copy(_count, Spare, edit);
+    private SharedArray GetEditableArray(InPlaceEditToken edit) => _array = _array.Owner == edit ? _array : _array.Copy(_count, Spare, edit);
 
-    private int PositionOf(ServiceTask task)
+    private int FindPosition(ServiceTask task)
     {
         for (var i = 0; i < _count; i++)
         {

@@ -13,13 +13,13 @@ internal sealed class NumberedRevisionTable<TOwner, T>(
     public override IEnumerable<VersionedValue<object>> Rows =>
         owners.SelectMany(o => o.Value.Select(r => new VersionedValue<object>(r.Value.Value, r.Value.ModifiedAt)));
 
-    public T? Find(TOwner owner, int number) => Row(owner, number).Value;
+    public T? Find(TOwner owner, int number) => GetRow(owner, number).Value;
 
-    public IEnumerable<T> Of(TOwner owner) => owners.TryGetValue(owner, out var rows) ? rows.Select(r => r.Value.Value) : [];
+    public IEnumerable<T> GetByOwner(TOwner owner) => owners.TryGetValue(owner, out var rows) ? rows.Select(r => r.Value.Value) : [];
 
     public override VersionedValue<object> Read(in StoredObjectKey key)
     {
-        var row = Row(ownerOf(key), key.Number);
+        var row = GetRow(ownerOf(key), key.Number);
         return new VersionedValue<object>(row.Value, row.ModifiedAt);
     }
 
@@ -31,6 +31,6 @@ internal sealed class NumberedRevisionTable<TOwner, T>(
         return new NumberedRevisionTable<TOwner, T>(ownerOf, rows.IsEmpty ? owners.Remove(owner) : owners.SetItem(owner, rows));
     }
 
-    private VersionedValue<T> Row(TOwner owner, int number) =>
+    private VersionedValue<T> GetRow(TOwner owner, int number) =>
         owners.TryGetValue(owner, out var rows) ? rows.GetValueOrDefault(number) : default;
 }

@@ -13,17 +13,17 @@ internal abstract class ObjectTypeDescriptor(StoredObjectKind kind, string name)
 
     public abstract Type Type { get; }
 
-    public abstract StoredObjectKey KeyOf(object value);
+    public abstract StoredObjectKey GetKey(object value);
 
-    public abstract ObjectTable TableIn(StateTables tables);
+    public abstract ObjectTable GetTable(StateTables tables);
 
     /// <summary>Returns the tables with this table replaced and all its indexes updated.</summary>
     public abstract StateTables Replace(StateTables tables, ObjectTable table, object? old, object? value, InPlaceEditToken edit);
 
     /// <summary>What this object claims exclusively in its current state.</summary>
-    public abstract IReadOnlyList<ExclusiveResourceClaim> ClaimsOf(object? value);
+    public abstract IReadOnlyList<ExclusiveResourceClaim> GetClaims(object? value);
 
-    public abstract ObjectChange ChangeOf(object? old, object? value);
+    public abstract ObjectChange CreateChange(object? old, object? value);
 
     /// <summary>Serializes an object for backends.</summary>
     public abstract byte[] Write(object value);
@@ -46,16 +46,16 @@ internal sealed class ObjectTypeDescriptor<T>(
 
     public override Type Type => typeof(T);
 
-    public override StoredObjectKey KeyOf(object value) => key((T)value);
+    public override StoredObjectKey GetKey(object value) => key((T)value);
 
-    public override ObjectTable TableIn(StateTables tables) => table(tables);
+    public override ObjectTable GetTable(StateTables tables) => table(tables);
 
     public override StateTables Replace(StateTables tables, ObjectTable table, object? old, object? value, InPlaceEditToken edit) =>
         replace(tables, new RowChange<T>(table, (T?)old, (T?)value, edit));
 
-    public override IReadOnlyList<ExclusiveResourceClaim> ClaimsOf(object? value) => value is null || Unique is null ? [] : Unique((T)value);
+    public override IReadOnlyList<ExclusiveResourceClaim> GetClaims(object? value) => value is null || Unique is null ? [] : Unique((T)value);
 
-    public override ObjectChange ChangeOf(object? old, object? value) => new ObjectChange.Of<T>(KeyOf(value ?? old!), (T?)old, (T?)value);
+    public override ObjectChange CreateChange(object? old, object? value) => new ObjectChange.Of<T>(GetKey(value ?? old!), (T?)old, (T?)value);
 
     public override byte[] Write(object value) => JsonWithoutDefaults.WriteBytes((T)value);
 
@@ -69,6 +69,6 @@ internal sealed class ObjectTypeDescriptor<T>(
 internal readonly record struct RowChange<T>(ObjectTable Table, T? Old, T? New, InPlaceEditToken Edit)
     where T : class
 {
-    public TTable In<TTable>()
+    public TTable GetTable<TTable>()
         where TTable : ObjectTable => (TTable)Table;
 }

@@ -29,8 +29,8 @@ internal readonly struct PersistentVector<T>
                 return null;
             var branch = _root;
             for (var level = _levelsBelow; level > 0 && branch is not null; level--)
-                branch = (Branch?)branch[WayOf(number, level)];
-            return (T?)branch?[WayOf(number, 0)];
+                branch = (Branch?)branch[GetChildIndex(number, level)];
+            return (T?)branch?[GetChildIndex(number, 0)];
         }
     }
 
@@ -49,21 +49,21 @@ internal readonly struct PersistentVector<T>
     }
 
     /// <summary>Ordered by number.</summary>
-    public IEnumerable<T> All() => _root is null ? [] : In(_root, _levelsBelow);
+    public IEnumerable<T> GetAll() => _root is null ? [] : Enumerate(_root, _levelsBelow);
 
     private static bool IsBeyond(int number, int levelsBelow) => (long)number >> (BitsPerLevel * (levelsBelow + 1)) != 0;
 
-    private static int WayOf(int number, int level) => (number >> (BitsPerLevel * level)) & (WaysPerLevel - 1);
+    private static int GetChildIndex(int number, int level) => (number >> (BitsPerLevel * level)) & (WaysPerLevel - 1);
 
     private static Branch With(Branch branch, int level, int number, T? value, InPlaceEditToken edit)
     {
-        var own = branch.OwnedBy(edit);
-        var way = WayOf(number, level);
+        var own = branch.ToEditable(edit);
+        var way = GetChildIndex(number, level);
         own[way] = level == 0 ? value : With((Branch?)own[way] ?? new Branch(edit), level - 1, number, value, edit);
         return own;
     }
 
-    private static IEnumerable<T> In(Branch branch, int level)
+    private static IEnumerable<T> Enumerate(Branch branch, int level)
     {
         for (var way = 0; way < WaysPerLevel; way++)
         {
@@ -73,7 +73,7 @@ internal readonly struct PersistentVector<T>
             }
             else if (branch[way] is Branch below)
             {
-                foreach (var found in In(below, level - 1))
+                foreach (var found in Enumerate(below, level - 1))
                     yield return found;
             }
         }
@@ -85,7 +85,7 @@ internal readonly struct PersistentVector<T>
 
         public ref object? this[int way] => ref _ways[way];
 
-        public Branch OwnedBy(InPlaceEditToken edit) => owner == edit ? this : new Branch(edit) { _ways = _ways };
+        public Branch ToEditable(InPlaceEditToken edit) => owner == edit ? this : new Branch(edit) { _ways = _ways };
     }
 
     // Stored inline in its branch: an array would be a second object for each.

@@ -33,9 +33,9 @@ internal sealed class ServiceTasks : TrieLeaf
     /// <summary>The number of tasks that need a node.</summary>
     public int Waiting { get; private set; }
 
-    public static ServiceTasks None(ServiceSortKey service, InPlaceEditToken edit) => new(service, edit, [], 0);
+    public static ServiceTasks CreateEmpty(ServiceSortKey service, InPlaceEditToken edit) => new(service, edit, [], 0);
 
-    public IEnumerable<ServiceTask> All()
+    public IEnumerable<ServiceTask> GetAll()
     {
         foreach (var chunk in _chunks)
         {
@@ -47,14 +47,14 @@ internal sealed class ServiceTasks : TrieLeaf
     /// <summary>Adds the task, replacing an earlier state of it.</summary>
     public ServiceTasks With(ServiceTask task, InPlaceEditToken edit)
     {
-        var list = OwnedBy(edit);
+        var list = ToEditable(edit);
         list.Put(task, edit);
         return list;
     }
 
     public ServiceTasks Without(ServiceTask task, InPlaceEditToken edit)
     {
-        var list = OwnedBy(edit);
+        var list = ToEditable(edit);
         list.Remove(task, edit);
         return list;
     }
@@ -68,16 +68,16 @@ internal sealed class ServiceTasks : TrieLeaf
         return byAge != 0 ? byAge : x.Id.CompareTo(y.Id);
     }
 
-    private ServiceTasks OwnedBy(InPlaceEditToken edit) => _owner == edit ? this : new ServiceTasks(Name, edit, [.. _chunks], Waiting);
+    private ServiceTasks ToEditable(InPlaceEditToken edit) => _owner == edit ? this : new ServiceTasks(Name, edit, [.. _chunks], Waiting);
 
     private void Put(ServiceTask task, InPlaceEditToken edit)
     {
         if (_chunks.Count == 0)
             _chunks.Add(new TaskBlock(edit, new ServiceTask[Spare], 0));
 
-        var at = ChunkFor(task);
-        var chunk = OwnedChunk(at, edit);
-        var position = chunk.PositionOf(task);
+        var at = FindChunk(task);
+        var chunk = GetEditableChunk(at, edit);
+        var position = chunk.FindPosition(task);
         if (position >= 0)
         {
             Count(chunk.Tasks[position], -1);
@@ -88,7 +88,7 @@ internal sealed class ServiceTasks : TrieLeaf
 
         if (chunk.Count == MostInChunk)
         {
-            _chunks.Insert(at + 1, chunk.CutAt(~position == MostInChunk ? MostInChunk - 1 : MostInChunk / 2, edit));
+            _chunks.Insert(at + 1, chunk.SplitAt(~position == MostInChunk ? MostInChunk - 1 : MostInChunk / 2, edit));
             Put(task, edit);
             return;
         }
@@ -99,9 +99,9 @@ internal sealed class ServiceTasks : TrieLeaf
 
     private void Remove(ServiceTask task, InPlaceEditToken edit)
     {
-        var at = ChunkFor(task);
-        var chunk = OwnedChunk(at, edit);
-        var position = chunk.PositionOf(task);
+        var at = FindChunk(task);
+        var chunk = GetEditableChunk(at, edit);
+        var position = chunk.FindPosition(task);
         Count(chunk.Tasks[position], -1);
         chunk.RemoveAt(position);
         if (chunk.Count == 0)
@@ -111,7 +111,7 @@ internal sealed class ServiceTasks : TrieLeaf
     private void Count(ServiceTask task, int sign) => Waiting += task.WantsNode ? sign : 0;
 
     /// <summary>The last chunk that starts before the task, or the first chunk.</summary>
-    private int ChunkFor(ServiceTask task)
+    private int FindChunk(ServiceTask task)
     {
         var (low, high) = (0, _chunks.Count - 1);
         while (low < high)
@@ -126,10 +126,10 @@ internal sealed class ServiceTasks : TrieLeaf
         return low;
     }
 
-    private TaskBlock OwnedChunk(int at, InPlaceEditToken edit)
+    private TaskBlock GetEditableChunk(int at, InPlaceEditToken edit)
     {
         var chunk = _chunks[at];
-        return chunk.Owner == edit ? chunk : _chunks[at] = chunk.CopyFor(edit);
+        return chunk.Owner == edit ? chunk : _chunks[at] = chunk.Copy(edit);
     }
 
     private sealed class TaskBlock(InPlaceEditToken owner, ServiceTask[] tasks, int count)
@@ -142,7 +142,7 @@ internal sealed class ServiceTasks : TrieLeaf
 
         public int Count { get; private set; } = count;
 
-        public TaskBlock CopyFor(InPlaceEditToken edit)
+        public TaskBlock Copy(InPlaceEditToken edit)
         {
             var copy = new ServiceTask[Math.Min(Count + Spare, MostInChunk)];
             _tasks.AsSpan(0, Count).CopyTo(copy);
@@ -150,7 +150,7 @@ internal sealed class ServiceTasks : TrieLeaf
         }
 
         /// <returns>The index, or its bitwise complement where the task would be inserted.</returns>
-        public int PositionOf(ServiceTask task)
+        public int FindPosition(ServiceTask task)
         {
             var (low, high) = (0, Count - 1);
             while (low <= high)
@@ -185,7 +185,7 @@ internal sealed class ServiceTasks : TrieLeaf
         }
 
         /// <summary>Keeps the tasks before the position and returns the rest.</summary>
-        public TaskBlock CutAt(int position, InPlaceEditToken edit)
+        public TaskBlock SplitAt(int position, InPlaceEditToken edit)
         {
             var rest = new ServiceTask[MostInChunk];
             _tasks.AsSpan(position, Count - position).CopyTo(rest);

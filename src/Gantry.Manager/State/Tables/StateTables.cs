@@ -71,11 +71,11 @@ internal sealed record StateTables
     /// <summary>The tables of the kinds that have a name and no index, by the type of their objects.</summary>
     public ImmutableDictionary<Type, ObjectTable> NameTables { get; init; } = [];
 
-    /// <summary>The claims of all objects, see <see cref="ObjectTypeDescriptor.ClaimsOf"/>.</summary>
+    /// <summary>The claims of all objects, see <see cref="ObjectTypeDescriptor.GetClaims"/>.</summary>
     public ResourceClaimIndex Claims { get; init; } = ResourceClaimIndex.Empty;
 
     public NameTable<T> GetNameTable<T>()
         where T : class => (NameTable<T>?)NameTables.GetValueOrDefault(typeof(T)) ?? NameTable<T>.Empty;
 
-    public ObjectTable Of(StoredObjectKind kind) => ObjectTypeRegistry.Of(kind).TableIn(this);
+    public ObjectTable GetTable(StoredObjectKind kind) => ObjectTypeRegistry.GetDescriptor(kind).GetTable(this);
 }

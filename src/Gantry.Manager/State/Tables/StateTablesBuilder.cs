@@ -9,7 +9,7 @@ internal sealed class StateTablesBuilder(StateTables tables)
     /// <summary>For immediate look-ups only: the next change may modify it in place.</summary>
     public StateTables Current => _tables;
 
-    public VersionedValue<object> Read(in StoredObjectKey key) => _tables.Of(key.Kind).Read(key);
+    public VersionedValue<object> Read(in StoredObjectKey key) => _tables.GetTable(key.Kind).Read(key);
 
     /// <summary>Returns the current tables as immutable; later changes are written to copies.</summary>
     public StateTables Freeze()
@@ -25,9 +25,9 @@ internal sealed class StateTablesBuilder(StateTables tables)
     {
         if (old is null && value is null)
             return;
-        var entity = ObjectTypeRegistry.Of(key.Kind);
-        _tables = entity.Replace(_tables, entity.TableIn(_tables).With(key, value, modifiedAt, _edit), old, value, _edit);
-        var claims = _tables.Claims.With(key, entity.ClaimsOf(old), entity.ClaimsOf(value));
+        var entity = ObjectTypeRegistry.GetDescriptor(key.Kind);
+        _tables = entity.Replace(_tables, entity.GetTable(_tables).With(key, value, modifiedAt, _edit), old, value, _edit);
+        var claims = _tables.Claims.With(key, entity.GetClaims(old), entity.GetClaims(value));
         if (!ReferenceEquals(claims, _tables.Claims))
             _tables = _tables with { Claims = claims };
     }

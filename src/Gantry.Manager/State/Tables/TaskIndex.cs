@@ -29,22 +29,22 @@ internal sealed class TaskIndex
     /// <summary>Services with a task that needs a node, by stack and name.</summary>
     public IEnumerable<ServiceId> Waiting => _waiting.Select(s => s.Id);
 
-    public IEnumerable<ServiceTask> Of(ServiceId id) => _services.Find(id.Value)?.All() ?? [];
+    public IEnumerable<ServiceTask> GetByService(ServiceId id) => _services.Find(id.Value)?.GetAll() ?? [];
 
-    public IEnumerable<ServiceTask> On(NodeId id) => _nodes.Find(id.Value)?.All() ?? [];
+    public IEnumerable<ServiceTask> GetByNode(NodeId id) => _nodes.Find(id.Value)?.GetAll() ?? [];
 
     /// <summary>Returns a different object whenever any task of the service has changed.</summary>
-    public object? MarkOf(ServiceId id) => _services.Find(id.Value);
+    public object? GetChangeToken(ServiceId id) => _services.Find(id.Value);
 
     /// <summary>Returns a different object whenever any task on the node has changed.</summary>
-    public object? MarkOn(NodeId id) => _nodes.Find(id.Value);
+    public object? GetNodeChangeToken(NodeId id) => _nodes.Find(id.Value);
 
-    public ComputeResources HeldOn(NodeId id) => _nodes.Find(id.Value)?.Held ?? ComputeResources.None;
+    public ComputeResources GetReservedResources(NodeId id) => _nodes.Find(id.Value)?.Held ?? ComputeResources.None;
 
-    /// <summary><see cref="HeldOn"/> and <see cref="HoldingOn"/> in one call, for callers that read thousands of nodes at once.</summary>
+    /// <summary><see cref="GetReservedResources"/> and <see cref="CountReservingTasks"/> in one call, for callers that read thousands of nodes at once.</summary>
     public (long CpuNanos, long MemoryBytes, int Tasks) LoadOn(NodeId id) => _nodes.Find(id.Value)?.Load ?? default;
 
-    public int HoldingOn(NodeId id) => _nodes.Find(id.Value)?.Holding ?? 0;
+    public int CountReservingTasks(NodeId id) => _nodes.Find(id.Value)?.Holding ?? 0;
 
     /// <param name="old">The indexed state; null when the task is new.</param>
     /// <param name="task">Null when it was removed.</param>
@@ -78,16 +78,16 @@ internal sealed class TaskIndex
     {
         var staysInPlace = task is not null && old?.ServiceId == task.ServiceId && old.Slot == task.Slot && old.CreatedAt == task.CreatedAt;
         if (old is not null && !staysInPlace)
-            ChangeServiceOf(old, isThere: false, edit);
+            UpdateServiceIndex(old, isThere: false, edit);
         if (task is not null)
-            ChangeServiceOf(task, isThere: true, edit);
+            UpdateServiceIndex(task, isThere: true, edit);
     }
 
-    private void ChangeServiceOf(ServiceTask task, bool isThere, InPlaceEditToken edit)
+    private void UpdateServiceIndex(ServiceTask task, bool isThere, InPlaceEditToken edit)
     {
         var known = _services.Find(task.ServiceId.Value);
         var hadWaiting = known is { Waiting: > 0 };
-        var tasks = known ?? ServiceTasks.None(ServiceSortKey.Of(task), edit);
+        var tasks = known ?? ServiceTasks.CreateEmpty(ServiceSortKey.FromTask(task), edit);
         tasks = isThere ? tasks.With(task, edit) : tasks.Without(task, edit);
 
         // A list created by this edit is changed in place, and is already in the index.
@@ -101,18 +101,18 @@ internal sealed class TaskIndex
     {
         var (from, to) = (old?.NodeId, task?.NodeId);
         if (old is not null && from is { } left && from != to)
-            Set(TasksOn(left.Value, edit).Without(old, edit), edit);
+            Set(GetNodeTasks(left.Value, edit).Without(old, edit), edit);
         if (task is null || to is not { } on)
             return;
 
         var known = _nodes.Find(on.Value);
-        var held = known ?? NodeTasks.None(on.Value, edit);
-        var tasks = old is not null && from == to ? held.Replaced(old, task, edit) : held.With(task, edit);
+        var held = known ?? NodeTasks.CreateEmpty(on.Value, edit);
+        var tasks = old is not null && from == to ? held.Replace(old, task, edit) : held.With(task, edit);
         if (!ReferenceEquals(tasks, known))
             Set(tasks, edit);
     }
 
-    private NodeTasks TasksOn(RandomId node, InPlaceEditToken edit) => _nodes.Find(node) ?? NodeTasks.None(node, edit);
+    private NodeTasks GetNodeTasks(RandomId node, InPlaceEditToken edit) => _nodes.Find(node) ?? NodeTasks.CreateEmpty(node, edit);
 
     private void Set(ServiceTasks tasks, InPlaceEditToken edit) =>
         _services = tasks.IsEmpty ? _services.Without(tasks.Id, edit) : _services.With(tasks, edit);

@@ -26,7 +26,7 @@ internal sealed class TaskRowNumbers
         for (var slot = id.GetHashCode() & (slots.Length - 1); ; slot = (slot + 1) & (slots.Length - 1))
         {
             var number = Volatile.Read(ref slots[slot]) - 1;
-            if (number < 0 || IdOf(number) == id)
+            if (number < 0 || GetId(number) == id)
                 return number;
         }
     }
@@ -47,26 +47,26 @@ internal sealed class TaskRowNumbers
 
             // Last, so that a reader that finds the number also finds everything that belongs to it.
             if ((number + 1) * 2 > _slots.Length)
-                Volatile.Write(ref _slots, Larger());
+                Volatile.Write(ref _slots, Grow());
             else
-                Take(_slots, number);
+                Insert(_slots, number);
             return number;
         }
     }
 
-    private RandomId IdOf(int number) => Volatile.Read(ref _ids)[number / IdsInChunk][number % IdsInChunk];
+    private RandomId GetId(int number) => Volatile.Read(ref _ids)[number / IdsInChunk][number % IdsInChunk];
 
-    private int[] Larger()
+    private int[] Grow()
     {
         var slots = new int[_slots.Length * 2];
         for (var number = 0; number < _count; number++)
-            Take(slots, number);
+            Insert(slots, number);
         return slots;
     }
 
-    private void Take(int[] slots, int number)
+    private void Insert(int[] slots, int number)
     {
-        var slot = IdOf(number).GetHashCode() & (slots.Length - 1);
+        var slot = GetId(number).GetHashCode() & (slots.Length - 1);
         while (slots[slot] > 0)
             slot = (slot + 1) & (slots.Length - 1);
         Volatile.Write(ref slots[slot], number + 1);

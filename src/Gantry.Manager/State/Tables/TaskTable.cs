@@ -28,21 +28,21 @@ internal sealed class TaskTable : ObjectTable
     }
 
     /// <summary>Ordered by id, as for all kinds of objects.</summary>
-    public override IEnumerable<VersionedValue<object>> Rows => Ordered().Select(r => new VersionedValue<object>(r.Value, r.ModifiedAt));
+    public override IEnumerable<VersionedValue<object>> Rows => GetOrderedRows().Select(r => new VersionedValue<object>(r.Value, r.ModifiedAt));
 
     /// <inheritdoc cref="Rows"/>
-    public IEnumerable<ServiceTask> Values => Ordered().Select(r => r.Value);
+    public IEnumerable<ServiceTask> Values => GetOrderedRows().Select(r => r.Value);
 
-    public ServiceTask? Find(RandomId id) => RowOf(id)?.Value;
+    public ServiceTask? Find(RandomId id) => FindRow(id)?.Value;
 
-    public override VersionedValue<object> Read(in StoredObjectKey key) => RowOf(key.Id) is { } row ? new VersionedValue<object>(row.Value, row.ModifiedAt) : default;
+    public override VersionedValue<object> Read(in StoredObjectKey key) => FindRow(key.Id) is { } row ? new VersionedValue<object>(row.Value, row.ModifiedAt) : default;
 
     public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit) =>
         value is null ? Without(key.Id, edit) : With(new StoredRecord<ServiceTask>(key.Id, (ServiceTask)value, modifiedAt), edit);
 
     public TaskTable With(StoredRecord<ServiceTask> row, InPlaceEditToken edit)
     {
-        var table = OwnedBy(edit);
+        var table = ToEditable(edit);
         if (table._numbers.Count > (2 * table._count) + LeastUnused)
             table.Renumber(edit);
         table.Put(row, edit);
@@ -51,20 +51,20 @@ internal sealed class TaskTable : ObjectTable
 
     public TaskTable Without(RandomId id, InPlaceEditToken edit)
     {
-        if (RowOf(id) is null)
+        if (FindRow(id) is null)
             return this;
-        var table = OwnedBy(edit);
+        var table = ToEditable(edit);
         table._rows = table._rows.With(table._numbers.Find(id), null, edit);
         table._count--;
         return table;
     }
 
-    private StoredRecord<ServiceTask>? RowOf(RandomId id) => _numbers.Find(id) is >= 0 and var number ? _rows[number] : null;
+    private StoredRecord<ServiceTask>? FindRow(RandomId id) => _numbers.Find(id) is >= 0 and var number ? _rows[number] : null;
 
-    private IEnumerable<StoredRecord<ServiceTask>> Ordered() => _rows.All().OrderBy(row => row.Id);
+    private IEnumerable<StoredRecord<ServiceTask>> GetOrderedRows() => _rows.GetAll().OrderBy(row => row.Id);
 
     // Every store starts with the same empty table, but must not share its numbers with other stores.
-    private TaskTable OwnedBy(InPlaceEditToken edit) => _owner == edit ? this
+    private TaskTable ToEditable(InPlaceEditToken edit) => _owner == edit ? this
         : new TaskTable(edit, ReferenceEquals(this, Empty) ? new TaskRowNumbers() : _numbers, _rows, _count);
 
     private void Put(StoredRecord<ServiceTask> row, InPlaceEditToken edit)
@@ -77,7 +77,7 @@ internal sealed class TaskTable : ObjectTable
     // Earlier versions keep their numbers.
     private void Renumber(InPlaceEditToken edit)
     {
-        var rows = _rows.All();
+        var rows = _rows.GetAll();
         (_numbers, _rows, _count) = (new TaskRowNumbers(), default, 0);
         foreach (var row in rows)
             Put(row, edit);

@@ -19,18 +19,18 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
 
     public object this[int position] => _branches[position];
 
-    public static TrieNode Empty(InPlaceEditToken owner) => new(owner, 0, []);
+    public static TrieNode CreateEmpty(InPlaceEditToken owner) => new(owner, 0, []);
 
     public TrieLeaf? Find(RandomId id)
     {
         var node = this;
         for (var level = 0; ; level++)
         {
-            var bit = BitOf(id, level);
+            var bit = GetBit(id, level);
             if ((node._used & bit) == 0)
                 return null;
 
-            switch (node._branches[node.PositionOf(bit)])
+            switch (node._branches[node.GetPosition(bit)])
             {
                 case TrieNode next:
                     node = next;
@@ -45,30 +45,30 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
 
     public TrieNode With(TrieLeaf leaf, int level, InPlaceEditToken edit)
     {
-        var bit = BitOf(leaf.Id, level);
-        var position = PositionOf(bit);
+        var bit = GetBit(leaf.Id, level);
+        var position = GetPosition(bit);
         if ((_used & bit) == 0)
-            return Changed(edit, _used | bit, [.. _branches.AsSpan(0, position), leaf, .. _branches.AsSpan(position)]);
+            return WithBranches(edit, _used | bit, [.. _branches.AsSpan(0, position), leaf, .. _branches.AsSpan(position)]);
 
         var branch = _branches[position];
         var changed = branch switch
         {
             TrieNode node => node.With(leaf, level + 1, edit),
-            object[] bucket => TrieCollisionNode.With(bucket, leaf) ?? (object)Of(bucket, level + 1, edit).With(leaf, level + 1, edit),
-            TrieLeaf other when other.Id != leaf.Id => TrieCollisionNode.Of(other, leaf),
+            object[] bucket => TrieCollisionNode.With(bucket, leaf) ?? (object)FromBucket(bucket, level + 1, edit).With(leaf, level + 1, edit),
+            TrieLeaf other when other.Id != leaf.Id => TrieCollisionNode.Create(other, leaf),
             _ => (object)leaf,
         };
-        return Replaced(position, changed, edit);
+        return ReplaceBranch(position, changed, edit);
     }
 
     /// <returns>Null when nothing is left.</returns>
     public TrieNode? Without(RandomId id, int level, InPlaceEditToken edit)
     {
-        var bit = BitOf(id, level);
+        var bit = GetBit(id, level);
         if ((_used & bit) == 0)
             return this;
 
-        var position = PositionOf(bit);
+        var position = GetPosition(bit);
         var rest = _branches[position] switch
         {
             // A single remaining leaf moves up: a store that shrank is as flat as one that never grew.
@@ -77,29 +77,29 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
             TrieLeaf other when other.Id != id => other,
             _ => null,
         };
-        return rest is null ? WithoutBranch(bit, position, edit) : Replaced(position, rest, edit);
+        return rest is null ? WithoutBranch(bit, position, edit) : ReplaceBranch(position, rest, edit);
     }
 
-    private static TrieNode Of(object[] bucket, int level, InPlaceEditToken edit)
+    private static TrieNode FromBucket(object[] bucket, int level, InPlaceEditToken edit)
     {
-        var node = Empty(edit);
+        var node = CreateEmpty(edit);
         foreach (var leaf in bucket)
             node = node.With((TrieLeaf)leaf, level, edit);
         return node;
     }
 
     // Ids are random: their top bits are evenly distributed, and this order of branches is the order of ids.
-    private static uint BitOf(RandomId id, int level) => level < LevelsInHigh
+    private static uint GetBit(RandomId id, int level) => level < LevelsInHigh
         ? 1u << (int)((id.High >> (64 - (BitsPerLevel * (level + 1)))) & 31)
         : 1u << (int)(((((UInt128)id.High << 16) | id.Low) >> (80 - (BitsPerLevel * (level + 1)))) & 31);
 
-    private int PositionOf(uint bit) => BitOperations.PopCount(_used & (bit - 1));
+    private int GetPosition(uint bit) => BitOperations.PopCount(_used & (bit - 1));
 
     private TrieNode? WithoutBranch(uint bit, int position, InPlaceEditToken edit) => Count == 1
         ? null
-        : Changed(edit, _used & ~bit, [.. _branches.AsSpan(0, position), .. _branches.AsSpan(position + 1)]);
+        : WithBranches(edit, _used & ~bit, [.. _branches.AsSpan(0, position), .. _branches.AsSpan(position + 1)]);
 
-    private TrieNode Replaced(int position, object branch, InPlaceEditToken edit)
+    private TrieNode ReplaceBranch(int position, object branch, InPlaceEditToken edit)
     {
         if (ReferenceEquals(_branches[position], branch))
             return this;
@@ -110,7 +110,7 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
         return this;
     }
 
-    private TrieNode Changed(InPlaceEditToken edit, uint used, object[] branches)
+    private TrieNode WithBranches(InPlaceEditToken edit, uint used, object[] branches)
     {
         if (owner != edit)
             return new TrieNode(edit, used, branches);

@@ -57,15 +57,15 @@ internal static class OpenApiDocumentBuilder
         operation.Tags = new HashSet<OpenApiTagReference> { new(segments.Length > 1 ? segments[1] : path) };
         operation.Parameters =
         [
-            .. segments.Where(s => s.StartsWith('{')).Select(s => Parameter(s.Trim('{', '}'), ParameterLocation.Path, "ID, unique ID prefix, or name.")),
-            .. rule.Query.Select(q => Parameter(q.Name, ParameterLocation.Query, q.Meaning)),
-            .. rule.Headers.Select(h => Parameter(h.Name, ParameterLocation.Header, h.Meaning)),
+            .. segments.Where(s => s.StartsWith('{')).Select(s => CreateParameter(s.Trim('{', '}'), ParameterLocation.Path, "ID, unique ID prefix, or name.")),
+            .. rule.Query.Select(q => CreateParameter(q.Name, ParameterLocation.Query, q.Meaning)),
+            .. rule.Headers.Select(h => CreateParameter(h.Name, ParameterLocation.Header, h.Meaning)),
         ];
         if (rule.CanWatch && operation.Responses?["200"] is OpenApiResponse { Content: { } content })
-            content["text/event-stream"] = Watched();
+            content["text/event-stream"] = CreateWatchMediaType();
     }
 
-    private static OpenApiMediaType Watched() => new()
+    private static OpenApiMediaType CreateWatchMediaType() => new()
     {
         Schema = new OpenApiSchema
         {
@@ -75,7 +75,7 @@ internal static class OpenApiDocumentBuilder
         },
     };
 
-    private static OpenApiParameter Parameter(string name, ParameterLocation location, string meaning) => new()
+    private static OpenApiParameter CreateParameter(string name, ParameterLocation location, string meaning) => new()
     {
         Name = name,
         In = location,
@@ -87,7 +87,7 @@ internal static class OpenApiDocumentBuilder
     extension(RouteMetadata rule)
     {
         /// <summary>The metadata that the OpenAPI generator reads from a route.</summary>
-        public IEnumerable<object> Described()
+        public IEnumerable<object> GetOpenApiMetadata()
         {
             if (rule.IsLink)
             {

@@ -19,8 +19,8 @@ internal sealed partial class SchemaDescriptionTransformer : IOpenApiSchemaTrans
 
     public Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
     {
-        schema.Description ??= Of("T:", context.JsonTypeInfo.Type);
-        if (context.JsonPropertyInfo is not { } property || Of("P:", property.DeclaringType, $".{property.Name}") is not { } summary)
+        schema.Description ??= FindDescription("T:", context.JsonTypeInfo.Type);
+        if (context.JsonPropertyInfo is not { } property || FindDescription("P:", property.DeclaringType, $".{property.Name}") is not { } summary)
             return Task.CompletedTask;
 
         // A schema with an id is shared by all that refer to it, and only the reference speaks of this property.
@@ -32,7 +32,7 @@ internal sealed partial class SchemaDescriptionTransformer : IOpenApiSchemaTrans
     }
 
     // The compiler names ListResponse`1[[…]] without its arguments, and nested types with a dot.
-    private string? Of(string kind, Type type, string member = "") =>
+    private string? FindDescription(string kind, Type type, string member = "") =>
         _summaries.Value.GetValueOrDefault($"{kind}{type.FullName?.Split('[')[0].Replace('+', '.')}{member}");
 
     // Names in JSON begin with a small letter.
@@ -40,26 +40,26 @@ internal sealed partial class SchemaDescriptionTransformer : IOpenApiSchemaTrans
     {
         using var packed = new GZipStream(typeof(SchemaDescriptionTransformer).Assembly.GetManifestResourceStream(Resource)!, CompressionMode.Decompress);
         using var file = new StreamReader(packed);
-        return Summary().Matches(file.ReadToEnd()).ToDictionary(m => m.Groups["member"].Value, m => Plain(m.Groups["text"].Value), StringComparer.OrdinalIgnoreCase);
+        return SummaryRegex().Matches(file.ReadToEnd()).ToDictionary(m => m.Groups["member"].Value, m => ToPlainText(m.Groups["text"].Value), StringComparer.OrdinalIgnoreCase);
     }
 
-    private static string Plain(string xml)
+    private static string ToPlainText(string xml)
     {
-        var text = Reference().Replace(xml, m => m.Groups["name"].Value);
+        var text = ReferenceRegex().Replace(xml, m => m.Groups["name"].Value);
         text = text.Replace("<c>", "`", StringComparison.Ordinal).Replace("</c>", "`", StringComparison.Ordinal);
-        return WebUtility.HtmlDecode(Space().Replace(Tag().Replace(text, ""), " ")).Trim();
+        return WebUtility.HtmlDecode(SpaceRegex().Replace(TagRegex().Replace(text, ""), " ")).Trim();
     }
 
     [GeneratedRegex("""<member name="(?<member>[TP]:[^"]+)">\s*<summary>(?<text>.*?)</summary>""", RegexOptions.Singleline)]
-    private static partial Regex Summary();
+    private static partial Regex SummaryRegex();
 
     /// <summary>The last part of the name that it refers to, without parameters.</summary>
     [GeneratedRegex("""<(?:see|paramref) \w+="(?:[^"(]*[.:])?(?<name>[^".:(]+)(?:\([^"]*)?"\s*/>""")]
-    private static partial Regex Reference();
+    private static partial Regex ReferenceRegex();
 
     [GeneratedRegex("<[^>]+>")]
-    private static partial Regex Tag();
+    private static partial Regex TagRegex();
 
     [GeneratedRegex(@"\s+")]
-    private static partial Regex Space();
+    private static partial Regex SpaceRegex();
 }

@@ -22,7 +22,7 @@ internal static class SwaggerUiFileServer
     {
         var file = name.Length == 0 ? "index.html" : name;
         if (!Types.TryGetValue(file, out var type) || Open(http, file) is not { } content)
-            throw ApiProblemFactory.NotFound($"File '{file}' not found.");
+            throw ApiProblemFactory.CreateNotFound($"File '{file}' not found.");
 
         await using (content)
         {

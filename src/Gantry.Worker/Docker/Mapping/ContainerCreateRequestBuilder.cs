@@ -12,7 +12,7 @@ internal static class ContainerCreateRequestBuilder
 
     /// <param name="image">The image to run, by its name or id on this node.</param>
     /// <param name="resolvers">Addresses of our DNS server on the container's networks.</param>
-    public static CreateContainerRequest For(AssignedTask task, string clusterId, string image, IReadOnlyList<string> resolvers)
+    public static CreateContainerRequest Build(AssignedTask task, string clusterId, string image, IReadOnlyList<string> resolvers)
     {
         var spec = task.Container;
         var first = spec.Networks.Count > 0 ? spec.Networks[0] : null;
@@ -25,17 +25,17 @@ internal static class ContainerCreateRequestBuilder
             Env = [.. spec.Environment.OrderBy(e => e.Key, StringComparer.Ordinal).Select(e => $"{e.Key}={e.Value}")],
             Cmd = spec.Command,
             Entrypoint = spec.Entrypoint,
-            Labels = GantryObjectLabels.Of(clusterId, task),
-            Healthcheck = spec.HealthCheck is { } check ? Health(check) : null,
+            Labels = GantryObjectLabels.Build(clusterId, task),
+            Healthcheck = spec.HealthCheck is { } check ? BuildHealthCheck(check) : null,
             StopSignal = spec.StopSignal,
             StopTimeout = (int)Math.Ceiling(spec.EffectiveStopGracePeriod.TotalSeconds),
             Tty = spec.Tty ? true : null,
             OpenStdin = spec.StdinOpen ? true : null,
             Domainname = spec.Domainname,
             MacAddress = spec.MacAddress ?? first?.MacAddress,
-            ExposedPorts = Exposed(spec),
-            HostConfig = HostConfigBuilder.For(spec, resolvers, first?.Network),
-            NetworkingConfig = first is null ? null : new NetworkingConfig(Endpoints(first)),
+            ExposedPorts = BuildExposedPorts(spec),
+            HostConfig = HostConfigBuilder.Build(spec, resolvers, first?.Network),
+            NetworkingConfig = first is null ? null : new NetworkingConfig(BuildEndpoints(first)),
         };
     }
 
@@ -43,11 +43,11 @@ internal static class ContainerCreateRequestBuilder
     /// Sets no aliases: the engine's resolver would answer them itself without asking ours, and aliases cannot be
     /// changed on a running container.
     /// </summary>
-    private static EndpointSettings Endpoint(NetworkAttachment attachment) => new()
+    private static EndpointSettings BuildEndpoint(NetworkAttachment attachment) => new()
     {
         Addresses = attachment is { Ipv4Address: null, Ipv6Address: null, LinkLocalIps.Count: 0 }
             ? null
-            : new EndpointAddresses { Ipv4Address = attachment.Ipv4Address, Ipv6Address = attachment.Ipv6Address, LinkLocal = NoneIfEmpty(attachment.LinkLocalIps) },
+            : new EndpointAddresses { Ipv4Address = attachment.Ipv4Address, Ipv6Address = attachment.Ipv6Address, LinkLocal = ToListOrNull(attachment.LinkLocalIps) },
         DriverOpts = attachment.InterfaceName is { } name
             ? new Dictionary<string, string>(attachment.DriverOptions) { [EndpointSettings.InterfaceNameOption] = name }
             : attachment.DriverOptions.Count == 0 ? null : attachment.DriverOptions,
@@ -58,32 +58,32 @@ internal static class ContainerCreateRequestBuilder
     /// Settings for a network that the container joins after its creation. On the first network, the MAC address is the
     /// container's own, which every engine accepts.
     /// </summary>
-    public static EndpointSettings FurtherEndpoint(NetworkAttachment attachment) => Endpoint(attachment) with { MacAddress = attachment.MacAddress };
+    public static EndpointSettings BuildAdditionalEndpoint(NetworkAttachment attachment) => BuildEndpoint(attachment) with { MacAddress = attachment.MacAddress };
 
-    private static Dictionary<string, EndpointSettings> Endpoints(NetworkAttachment attachment) =>
-        new() { [attachment.Network] = Endpoint(attachment) };
+    private static Dictionary<string, EndpointSettings> BuildEndpoints(NetworkAttachment attachment) =>
+        new() { [attachment.Network] = BuildEndpoint(attachment) };
 
-    private static HealthcheckConfig Health(HealthCheck check) => new()
+    private static HealthcheckConfig BuildHealthCheck(HealthCheck check) => new()
     {
-        Test = NoneIfEmpty(check.Test),
-        Interval = Nanos(check.Interval),
-        Timeout = Nanos(check.Timeout),
-        StartPeriod = Nanos(check.StartPeriod),
-        StartInterval = Nanos(check.StartInterval),
+        Test = ToListOrNull(check.Test),
+        Interval = ToNanoseconds(check.Interval),
+        Timeout = ToNanoseconds(check.Timeout),
+        StartPeriod = ToNanoseconds(check.StartPeriod),
+        StartInterval = ToNanoseconds(check.StartInterval),
         Retries = check.Retries,
     };
 
-    private static long? Nanos(TimeSpan? span) => span?.Ticks * NanosPerTick;
+    private static long? ToNanoseconds(TimeSpan? span) => span?.Ticks * NanosPerTick;
 
     // Published ports are exposed too: engine 20.10 ignores a binding of a port that is not exposed.
-    private static Dictionary<string, EmptyObject>? Exposed(ContainerSpec spec)
+    private static Dictionary<string, EmptyObject>? BuildExposedPorts(ContainerSpec spec)
     {
-        var keys = spec.HostPorts.Select(HostConfigBuilder.KeyOf).Concat(spec.Expose.SelectMany(PortsOf)).Distinct().ToList();
+        var keys = spec.HostPorts.Select(HostConfigBuilder.FormatPortKey).Concat(spec.Expose.SelectMany(ExpandPorts)).Distinct().ToList();
         return keys.Count == 0 ? null : keys.ToDictionary(key => key, _ => new EmptyObject());
     }
 
     // PORT[-PORT][/PROTOCOL]
-    private static IEnumerable<string> PortsOf(string exposed)
+    private static IEnumerable<string> ExpandPorts(string exposed)
     {
         var (ports, protocol) = exposed.Split('/') is [var range, var named] ? (range, named) : (exposed, "tcp");
         var ends = ports.Split('-');
@@ -91,5 +91,5 @@ internal static class ContainerCreateRequestBuilder
         return Enumerable.Range(first, last - first + 1).Select(port => $"{port}/{protocol}");
     }
 
-    private static List<T>? NoneIfEmpty<T>(IEnumerable<T> items) => items.ToList() is { Count: > 0 } list ? list : null;
+    private static List<T>? ToListOrNull<T>(IEnumerable<T> items) => items.ToList() is { Count: > 0 } list ? list : null;
 }

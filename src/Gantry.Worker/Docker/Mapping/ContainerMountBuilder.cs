@@ -18,7 +18,7 @@ internal static class ContainerMountBuilder
         return $"{mount.Source}:{mount.Target}:{string.Join(',', options.Where(o => o is not null))}";
     }
 
-    public static EngineMount Mounted(SpecMount mount) => new()
+    public static EngineMount ToEngineMount(SpecMount mount) => new()
     {
         Type = mount.Type switch
         {
@@ -33,14 +33,14 @@ internal static class ContainerMountBuilder
         Source = mount.Source,
         Target = mount.Target,
         ReadOnly = mount.ReadOnly ? true : null,
-        BindOptions = BindOptionsOf(mount),
+        BindOptions = BuildBindOptions(mount),
         ImageOptions = mount is { Type: MountType.Image, Subpath: { } subpath } ? new ImageMountOptions(subpath.TrimStart('/')) : null,
         VolumeOptions = mount is { Type: MountType.Image } or { NoCopy: false, Subpath: null, Labels.Count: 0 }
             ? null
             : new VolumeMountOptions { NoCopy = mount.NoCopy ? true : null, Subpath = mount.Subpath, Labels = mount.Labels.Count == 0 ? null : mount.Labels },
     };
 
-    private static BindMountOptions? BindOptionsOf(SpecMount mount) => mount is { Propagation: null, Recursive: null } ? null : new BindMountOptions
+    private static BindMountOptions? BuildBindOptions(SpecMount mount) => mount is { Propagation: null, Recursive: null } ? null : new BindMountOptions
     {
         Propagation = mount.Propagation,
         CreateMountpoint = mount is { Recursive: not null, CreateHostPath: true } ? true : null,
@@ -50,13 +50,13 @@ internal static class ContainerMountBuilder
     };
 
     // Never as full mounts: the engine cannot start a container that takes its volumes from one with such a tmpfs.
-    public static Dictionary<string, string>? TmpfsTexts(ContainerSpec spec)
+    public static Dictionary<string, string>? BuildTmpfsMounts(ContainerSpec spec)
     {
-        var texts = spec.Mounts.Where(m => m.Type == MountType.Tmpfs).ToDictionary(m => m.Target, TmpfsText);
+        var texts = spec.Mounts.Where(m => m.Type == MountType.Tmpfs).ToDictionary(m => m.Target, FormatTmpfsOptions);
         return texts.Count == 0 ? null : texts;
     }
 
-    private static string TmpfsText(SpecMount mount)
+    private static string FormatTmpfsOptions(SpecMount mount)
     {
         string?[] options =
         [

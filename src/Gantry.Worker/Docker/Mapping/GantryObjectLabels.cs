@@ -21,7 +21,7 @@ internal static class GantryObjectLabels
 
     private const string StackNamespace = "com.docker.stack.namespace";
 
-    public static Dictionary<string, string> Of(string clusterId, AssignedTask task)
+    public static Dictionary<string, string> Build(string clusterId, AssignedTask task)
     {
         var labels = new Dictionary<string, string>();
         foreach (var (name, value) in task.Container.Labels)
@@ -43,7 +43,7 @@ internal static class GantryObjectLabels
     public static Dictionary<string, string> CreateForInitContainer(string clusterId, AssignedTask task) =>
         new() { [Cluster] = clusterId, [Stack] = task.Stack, [InitForTask] = $"{task.Id}" };
 
-    public static Dictionary<string, string> Of(string clusterId, string? stack, IReadOnlyDictionary<string, string> fromFile)
+    public static Dictionary<string, string> Build(string clusterId, string? stack, IReadOnlyDictionary<string, string> fromFile)
     {
         var labels = new Dictionary<string, string>(fromFile) { [Cluster] = clusterId };
         if (stack is not null)
@@ -57,7 +57,7 @@ internal static class GantryObjectLabels
 
     /// <summary>
     /// Returns the labels of a network or volume without those that
-    /// <see cref="Of(string, string?, IReadOnlyDictionary{string, string})"/> adds.
+    /// <see cref="Build(string, string?, IReadOnlyDictionary{string, string})"/> adds.
     /// </summary>
     /// <param name="wanted">The labels in the compose file. If it sets one of ours, ours overrides it, which is not
     /// reported as a difference.</param>
@@ -72,6 +72,6 @@ internal static class GantryObjectLabels
     }
 
     /// <summary>Null for a container without a valid task id.</summary>
-    public static TaskId? TaskOf(IReadOnlyDictionary<string, string> labels, string label = Task) =>
+    public static TaskId? FindTaskId(IReadOnlyDictionary<string, string> labels, string label = Task) =>
         labels.TryGetValue(label, out var text) && Gantry.Model.Ids.RandomId.TryParse(text, out var id) ? new TaskId(id) : null;
 }

@@ -7,53 +7,53 @@ namespace Gantry.Worker.Docker.Mapping;
 internal static class HostConfigBuilder
 {
     /// <param name="network">The first of the container's cluster networks; null if it has none.</param>
-    public static HostConfig For(ContainerSpec spec, IReadOnlyList<string> resolvers, string? network) => Tuned(spec, Guarded(spec, Resolving(spec.Dns, resolvers, new HostConfig
+    public static HostConfig Build(ContainerSpec spec, IReadOnlyList<string> resolvers, string? network) => WithTuning(spec, WithSecurity(spec, WithDns(spec.Dns, resolvers, new HostConfig
     {
         NetworkMode = network ?? spec.Namespaces?.Network,
-        Binds = NoneIfEmpty(spec.Mounts.Where(ContainerMountBuilder.IsBindText).Select(ContainerMountBuilder.BindText)),
-        Mounts = NoneIfEmpty(spec.Mounts.Where(m => !ContainerMountBuilder.IsBindText(m) && m.Type != MountType.Tmpfs).Select(ContainerMountBuilder.Mounted)),
-        Tmpfs = ContainerMountBuilder.TmpfsTexts(spec),
+        Binds = ToListOrNull(spec.Mounts.Where(ContainerMountBuilder.IsBindText).Select(ContainerMountBuilder.BindText)),
+        Mounts = ToListOrNull(spec.Mounts.Where(m => !ContainerMountBuilder.IsBindText(m) && m.Type != MountType.Tmpfs).Select(ContainerMountBuilder.ToEngineMount)),
+        Tmpfs = ContainerMountBuilder.BuildTmpfsMounts(spec),
         VolumesFrom = spec.VolumesFrom is { } from ? [from] : null,
-        PortBindings = spec.HostPorts.Count == 0 ? null : Bindings(spec.HostPorts),
-        ExtraHosts = NoneIfEmpty(spec.ExtraHosts),
+        PortBindings = spec.HostPorts.Count == 0 ? null : BuildPortBindings(spec.HostPorts),
+        ExtraHosts = ToListOrNull(spec.ExtraHosts),
         // Gantry restarts tasks itself; the engine must not do so as well.
         RestartPolicy = new Wire.RestartPolicy("no"),
         LogConfig = spec.Logging is { } logging ? new LogConfig(logging.Driver, logging.Options) : null,
         Init = spec.Init,
         Sysctls = spec.Sysctls.Count == 0 ? null : spec.Sysctls,
-        ShmSize = NoneIfZero(spec.ShmSizeBytes),
-        Memory = NoneIfZero(spec.Limits.MemoryBytes),
-        MemoryReservation = NoneIfZero(spec.Reservation.MemoryBytes),
-        NanoCpus = NoneIfZero(spec.Limits.CpuNanos),
-        PidsLimit = NoneIfZero(spec.Limits.Pids),
-        Ulimits = NoneIfEmpty(spec.Ulimits.Select(u => new Wire.Ulimit(u.Name, u.Soft, u.Hard))),
+        ShmSize = OmitZero(spec.ShmSizeBytes),
+        Memory = OmitZero(spec.Limits.MemoryBytes),
+        MemoryReservation = OmitZero(spec.Reservation.MemoryBytes),
+        NanoCpus = OmitZero(spec.Limits.CpuNanos),
+        PidsLimit = OmitZero(spec.Limits.Pids),
+        Ulimits = ToListOrNull(spec.Ulimits.Select(u => new Wire.Ulimit(u.Name, u.Soft, u.Hard))),
     })));
 
     // Our DNS server forwards to the container's own servers itself.
-    private static HostConfig Resolving(ContainerDnsSettings? dns, IReadOnlyList<string> resolvers, HostConfig host) => host with
+    private static HostConfig WithDns(ContainerDnsSettings? dns, IReadOnlyList<string> resolvers, HostConfig host) => host with
     {
-        Dns = NoneIfEmpty(resolvers.Count > 0 ? resolvers : dns?.Servers ?? []),
-        DnsSearch = NoneIfEmpty(dns?.Search ?? []),
-        DnsOptions = NoneIfEmpty(dns?.Options ?? []),
+        Dns = ToListOrNull(resolvers.Count > 0 ? resolvers : dns?.Servers ?? []),
+        DnsSearch = ToListOrNull(dns?.Search ?? []),
+        DnsOptions = ToListOrNull(dns?.Options ?? []),
     };
 
-    private static HostConfig Guarded(ContainerSpec spec, HostConfig host)
+    private static HostConfig WithSecurity(ContainerSpec spec, HostConfig host)
     {
         var hasOpenPaths = spec.SecurityOpt.Any(IsOpenPaths);
         return host with
         {
-            CapAdd = NoneIfEmpty(spec.CapAdd),
-            CapDrop = NoneIfEmpty(spec.CapDrop),
+            CapAdd = ToListOrNull(spec.CapAdd),
+            CapDrop = ToListOrNull(spec.CapDrop),
             Privileged = spec.Privileged ? true : null,
-            SecurityOpt = NoneIfEmpty(spec.SecurityOpt.Where(o => !IsOpenPaths(o))),
+            SecurityOpt = ToListOrNull(spec.SecurityOpt.Where(o => !IsOpenPaths(o))),
             MaskedPaths = hasOpenPaths ? [] : null,
             ReadonlyPaths = hasOpenPaths ? [] : null,
-            GroupAdd = NoneIfEmpty(spec.GroupAdd),
+            GroupAdd = ToListOrNull(spec.GroupAdd),
             ReadonlyRootfs = spec.ReadOnly ? true : null,
         };
     }
 
-    private static HostConfig Tuned(ContainerSpec spec, HostConfig host)
+    private static HostConfig WithTuning(ContainerSpec spec, HostConfig host)
     {
         if (spec.Namespaces is { } namespaces)
             host = WithNamespaces(host, namespaces);
@@ -85,13 +85,13 @@ internal static class HostConfigBuilder
 
     private static HostConfig WithDevices(HostConfig host, DeviceAccess devices) => host with
     {
-        Devices = NoneIfEmpty(devices.Mapped.Select(d => new DeviceMapping(d.Source, d.Target, d.Permissions))),
-        DeviceCgroupRules = NoneIfEmpty(devices.CgroupRules),
-        DeviceRequests = NoneIfEmpty(devices.Requests.Select(r => new Wire.DeviceRequest
+        Devices = ToListOrNull(devices.Mapped.Select(d => new DeviceMapping(d.Source, d.Target, d.Permissions))),
+        DeviceCgroupRules = ToListOrNull(devices.CgroupRules),
+        DeviceRequests = ToListOrNull(devices.Requests.Select(r => new Wire.DeviceRequest
         {
             Driver = r.Driver,
             Count = r.Count == 0 ? null : r.Count,
-            DeviceIds = NoneIfEmpty(r.Ids),
+            DeviceIds = ToListOrNull(r.Ids),
             Capabilities = r.Capabilities.Count == 0 ? null : [r.Capabilities],
             Options = r.Options.Count == 0 ? null : r.Options,
         })),
@@ -99,17 +99,17 @@ internal static class HostConfigBuilder
 
     private static HostConfig WithCpu(HostConfig host, CpuTuning cpu) => host with
     {
-        CpuShares = NoneIfZero(cpu.Shares),
-        CpuPeriod = NoneIfZero(cpu.PeriodMicros),
-        CpuQuota = NoneIfZero(cpu.QuotaMicros),
-        CpuRealtimePeriod = NoneIfZero(cpu.RealtimePeriodMicros),
-        CpuRealtimeRuntime = NoneIfZero(cpu.RealtimeRuntimeMicros),
+        CpuShares = OmitZero(cpu.Shares),
+        CpuPeriod = OmitZero(cpu.PeriodMicros),
+        CpuQuota = OmitZero(cpu.QuotaMicros),
+        CpuRealtimePeriod = OmitZero(cpu.RealtimePeriodMicros),
+        CpuRealtimeRuntime = OmitZero(cpu.RealtimeRuntimeMicros),
         CpusetCpus = cpu.Set,
     };
 
     private static HostConfig WithMemory(HostConfig host, MemoryTuning memory) => host with
     {
-        MemorySwap = NoneIfZero(memory.WithSwapBytes),
+        MemorySwap = OmitZero(memory.WithSwapBytes),
         MemorySwappiness = memory.Swappiness,
         OomKillDisable = memory.OomKillDisable ? true : null,
         OomScoreAdj = memory.OomScoreAdj == 0 ? null : memory.OomScoreAdj,
@@ -118,28 +118,28 @@ internal static class HostConfigBuilder
     private static HostConfig WithBlockIo(HostConfig host, BlockIoTuning io) => host with
     {
         BlkioWeight = io.Weight == 0 ? null : io.Weight,
-        BlkioWeightDevice = NoneIfEmpty(io.WeightDevices.Select(d => new WeightDevice(d.Path, d.Weight))),
-        BlkioDeviceReadBps = Throttled(io.ReadBytes),
-        BlkioDeviceReadOperations = Throttled(io.ReadOperations),
-        BlkioDeviceWriteBps = Throttled(io.WriteBytes),
-        BlkioDeviceWriteOperations = Throttled(io.WriteOperations),
+        BlkioWeightDevice = ToListOrNull(io.WeightDevices.Select(d => new WeightDevice(d.Path, d.Weight))),
+        BlkioDeviceReadBps = ToThrottleDevices(io.ReadBytes),
+        BlkioDeviceReadOperations = ToThrottleDevices(io.ReadOperations),
+        BlkioDeviceWriteBps = ToThrottleDevices(io.WriteBytes),
+        BlkioDeviceWriteOperations = ToThrottleDevices(io.WriteOperations),
     };
 
-    private static List<ThrottleDevice>? Throttled(IReadOnlyList<BlockIoRateLimit> rates) =>
-        NoneIfEmpty(rates.Select(r => new ThrottleDevice(r.Path, r.PerSecond)));
+    private static List<ThrottleDevice>? ToThrottleDevices(IReadOnlyList<BlockIoRateLimit> rates) =>
+        ToListOrNull(rates.Select(r => new ThrottleDevice(r.Path, r.PerSecond)));
 
     // Docker's clients handle this option themselves: the engine does not know it.
     private static bool IsOpenPaths(string option) => option is "systempaths=unconfined" or "systempaths:unconfined";
 
-    public static string KeyOf(PublishedPort port) => $"{port.Target}/{port.Protocol}";
+    public static string FormatPortKey(PublishedPort port) => $"{port.Target}/{port.Protocol}";
 
-    private static Dictionary<string, IReadOnlyList<PortBinding>?> Bindings(IReadOnlyList<PublishedPort> ports) =>
-        ports.GroupBy(KeyOf).ToDictionary(
+    private static Dictionary<string, IReadOnlyList<PortBinding>?> BuildPortBindings(IReadOnlyList<PublishedPort> ports) =>
+        ports.GroupBy(FormatPortKey).ToDictionary(
             group => group.Key,
             IReadOnlyList<PortBinding>? (group) =>
                 [.. group.Select(p => new PortBinding(p.HostIp ?? "", p.Published == 0 ? $"{p.ChosenFrom}" : $"{p.Published}"))]);
 
-    private static List<T>? NoneIfEmpty<T>(IEnumerable<T> items) => items.ToList() is { Count: > 0 } list ? list : null;
+    private static List<T>? ToListOrNull<T>(IEnumerable<T> items) => items.ToList() is { Count: > 0 } list ? list : null;
 
-    private static long? NoneIfZero(long value) => value == 0 ? null : value;
+    private static long? OmitZero(long value) => value == 0 ? null : value;
 }

@@ -19,54 +19,54 @@ internal static class NetworkCreateRequestMapper
 
     /// <param name="subnet">This node's range, CIDR; its first address is the node's unless the compose file sets another.</param>
     /// <param name="trusted">Interfaces from which the engine lets packets for a container's own address pass. Empty: its default.</param>
-    public static CreateNetworkRequest For(AssignedNetwork network, string clusterId, string subnet, IReadOnlyList<string> trusted)
+    public static CreateNetworkRequest ToRequest(AssignedNetwork network, string clusterId, string subnet, IReadOnlyList<string> trusted)
     {
         var spec = network.Spec;
-        List<IpamAddressPool> pools = [Pool(subnet, $"{NetworkSubnetCalculator.GatewayOf(IPNetwork.Parse(subnet), spec.Addresses?.Gateway)}", spec.Addresses, network.Blocks)];
-        if (spec.Ipv6SubnetIn(clusterId) is { } ipv6)
-            pools.Add(Pool(ipv6, $"{NetworkSubnetCalculator.GatewayOf(IPNetwork.Parse(ipv6), spec.Ipv6Addresses?.Gateway)}", spec.Ipv6Addresses, network.Ipv6Blocks));
+        List<IpamAddressPool> pools = [BuildPool(subnet, $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(subnet), spec.Addresses?.Gateway)}", spec.Addresses, network.Blocks)];
+        if (spec.GetIpv6Subnet(clusterId) is { } ipv6)
+            pools.Add(BuildPool(ipv6, $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(ipv6), spec.Ipv6Addresses?.Gateway)}", spec.Ipv6Addresses, network.Ipv6Blocks));
         return new CreateNetworkRequest(spec.Name)
         {
-            Driver = EngineDriverOf(spec),
+            Driver = GetEngineDriver(spec),
 
             // The engine's isolation would also block containers on other nodes, so our own rules isolate the network
             // instead.
             Internal = spec is { Internal: true, SpansNodes: false } ? true : null,
             Attachable = spec.Attachable ? true : null,
-            Options = OptionsOf(spec, trusted),
-            Labels = LabelsOf(spec, network.Stack, clusterId),
+            Options = BuildOptions(spec, trusted),
+            Labels = BuildLabels(spec, network.Stack, clusterId),
             EnableIpv6 = spec.EnableIpv6 ? true : null,
             Addressing = new NetworkIpamConfig { Config = pools },
         };
     }
 
-    private static string EngineDriverOf(NetworkSpec spec) => spec.IsBridge ? "bridge" : spec.Driver;
+    private static string GetEngineDriver(NetworkSpec spec) => spec.IsBridge ? "bridge" : spec.Driver;
 
-    private static IReadOnlyDictionary<string, string>? OptionsOf(NetworkSpec spec, IReadOnlyList<string> trusted) =>
+    private static IReadOnlyDictionary<string, string>? BuildOptions(NetworkSpec spec, IReadOnlyList<string> trusted) =>
         spec.IsBridge && trusted.Count > 0 ? new Dictionary<string, string>(spec.Options) { [TrustedInterfaces] = string.Join(':', trusted) }
         : spec.Options.Count > 0 ? spec.Options
         : null;
 
     /// <param name="blocks">The engine gives addresses from the first to containers that are not Gantry's.</param>
-    private static IpamAddressPool Pool(string subnet, string gateway, IpamSpec? rules, IReadOnlyList<string> blocks) =>
+    private static IpamAddressPool BuildPool(string subnet, string gateway, IpamSpec? rules, IReadOnlyList<string> blocks) =>
         new(subnet, gateway, blocks is [var first, ..] ? first : rules?.IpRange, rules is { Reserved.Count: > 0 } ? rules.Reserved : null);
 
     /// <summary>Reconstructs a network's spec from the engine's data, as far as the engine returns it.</summary>
     /// <param name="wanted">Tells which options to compare if a network has no list of them, because it was created
     /// without options or by an earlier release.</param>
-    public static NetworkSpec SpecOf(NetworkDetails made, NetworkSpec wanted)
+    public static NetworkSpec ToSpec(NetworkDetails made, NetworkSpec wanted)
     {
         var counted = made.Labels.GetValueOrDefault(OptionNames)?.Split(' ') ?? wanted.Options.Keys;
         return new NetworkSpec(made.Name)
         {
-            Driver = made.Driver is null || made.Driver == EngineDriverOf(wanted) ? wanted.Driver : made.Driver,
+            Driver = made.Driver is null || made.Driver == GetEngineDriver(wanted) ? wanted.Driver : made.Driver,
             Internal = made.Internal || made.Labels.ContainsKey(ClosedLabel),
             Attachable = made.Attachable,
-            Subnet = made.Addressing.Ranges().FirstOrDefault(),
-            Addresses = RulesOf(made, wanted.Addresses, isIpv6: false, hasBlocks: wanted.HasOneSubnet),
+            Subnet = made.Addressing.GetRanges().FirstOrDefault(),
+            Addresses = ToIpamSpec(made, wanted.Addresses, isIpv6: false, hasBlocks: wanted.HasOneSubnet),
             EnableIpv6 = made.EnableIpv6,
-            Ipv6Subnet = made.EnableIpv6 && wanted.Ipv6Subnet is not null ? PoolOf(made, isIpv6: true)?.Subnet : null,
-            Ipv6Addresses = wanted.Ipv6Subnet is null ? null : RulesOf(made, wanted.Ipv6Addresses, isIpv6: true, hasBlocks: wanted.SpansNodes),
+            Ipv6Subnet = made.EnableIpv6 && wanted.Ipv6Subnet is not null ? FindPool(made, isIpv6: true)?.Subnet : null,
+            Ipv6Addresses = wanted.Ipv6Subnet is null ? null : ToIpamSpec(made, wanted.Ipv6Addresses, isIpv6: true, hasBlocks: wanted.SpansNodes),
             Options = made.Options.Where(o => counted.Contains(o.Key)).ToDictionary(),
             Labels = GantryObjectLabels.FromFile(made.Labels, wanted.Labels),
         };
@@ -74,11 +74,11 @@ internal static class NetworkCreateRequestMapper
 
     // The engine returns a gateway even if the compose file sets none.
     /// <param name="hasBlocks">The range is one that the manager chose within the file's.</param>
-    private static IpamSpec? RulesOf(NetworkDetails made, IpamSpec? wanted, bool isIpv6, bool hasBlocks)
+    private static IpamSpec? ToIpamSpec(NetworkDetails made, IpamSpec? wanted, bool isIpv6, bool hasBlocks)
     {
-        if (PoolOf(made, isIpv6) is not { } pool)
+        if (FindPool(made, isIpv6) is not { } pool)
             return null;
-        var isUsual = pool.Subnet is null || pool.Gateway is null || pool.Gateway == $"{NetworkSubnetCalculator.GatewayOf(IPNetwork.Parse(pool.Subnet))}";
+        var isUsual = pool.Subnet is null || pool.Gateway is null || pool.Gateway == $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(pool.Subnet))}";
         var rules = new IpamSpec
         {
             Gateway = wanted?.Gateway is null && isUsual ? null : pool.Gateway,
@@ -88,12 +88,12 @@ internal static class NetworkCreateRequestMapper
         return IpamSpec.AreSame(rules, new IpamSpec()) ? null : rules;
     }
 
-    private static IpamAddressPool? PoolOf(NetworkDetails made, bool isIpv6) =>
+    private static IpamAddressPool? FindPool(NetworkDetails made, bool isIpv6) =>
         made.Addressing?.Config?.FirstOrDefault(p => p.Subnet is { } subnet && NetworkSubnetCalculator.IsIpv6(subnet) == isIpv6);
 
-    private static Dictionary<string, string> LabelsOf(NetworkSpec spec, string? stack, string clusterId)
+    private static Dictionary<string, string> BuildLabels(NetworkSpec spec, string? stack, string clusterId)
     {
-        var labels = GantryObjectLabels.Of(clusterId, stack, spec.Labels);
+        var labels = GantryObjectLabels.Build(clusterId, stack, spec.Labels);
         if (spec is { Internal: true, SpansNodes: true })
             labels[ClosedLabel] = "true";
         if (spec.Options.Count > 0)

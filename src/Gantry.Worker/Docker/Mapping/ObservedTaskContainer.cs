@@ -45,16 +45,16 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
     {
         var state = details.State;
         var lastFailure = state.Health?.Log.LastOrDefault(check => check.ExitCode != 0)?.Output;
-        return new ObservedTaskContainer(details.Id, PhaseOf(state))
+        return new ObservedTaskContainer(details.Id, ToPhase(state))
         {
             IsPaused = state.Paused,
             ExitCode = state.ExitCode,
             OomKilled = state.OomKilled,
             Error = string.IsNullOrEmpty(state.Error) ? null : state.Error,
             Pid = state.Pid,
-            StartedAt = Moment(state.StartedAt),
-            FinishedAt = Moment(state.FinishedAt),
-            Health = HealthOf(state.Health, details.Config.Healthcheck?.Retries is > 0 and var retries ? retries : HealthCheckProbeMapper.DefaultRetries),
+            StartedAt = ToOptionalTime(state.StartedAt),
+            FinishedAt = ToOptionalTime(state.FinishedAt),
+            Health = ToHealth(state.Health, details.Config.Healthcheck?.Retries is > 0 and var retries ? retries : HealthCheckProbeMapper.DefaultRetries),
             HealthCheck = HealthCheckProbeMapper.ToProbe(details.Config),
             HealthOutput = lastFailure is { Length: > HealthOutputLimit } ? lastFailure[..HealthOutputLimit] : lastFailure,
             Addresses =
@@ -82,18 +82,18 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
         Addresses = Addresses,
     };
 
-    public static ContainerPhase PhaseOf(string status) => status switch
+    public static ContainerPhase ToPhase(string status) => status switch
     {
         "created" => ContainerPhase.Created,
         "running" or "paused" or "restarting" => ContainerPhase.Running,
         _ => ContainerPhase.Exited,
     };
 
-    private static ContainerPhase PhaseOf(ContainerState state) => state.Running ? ContainerPhase.Running : PhaseOf(state.Status);
+    private static ContainerPhase ToPhase(ContainerState state) => state.Running ? ContainerPhase.Running : ToPhase(state.Status);
 
     // The engine also calls a container unhealthy when its checks end because it was paused or told to stop (moby#36233).
     // Only one that failed its check as often as it may is.
-    private static TaskHealth HealthOf(ContainerHealth? health, int retries) => health?.Status switch
+    private static TaskHealth ToHealth(ContainerHealth? health, int retries) => health?.Status switch
     {
         "starting" => TaskHealth.Starting,
         "healthy" => TaskHealth.Healthy,
@@ -102,5 +102,5 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
     };
 
     // The engine writes the year 1 for "never".
-    private static DateTimeOffset? Moment(DateTimeOffset moment) => moment.Year == 1 ? null : moment;
+    private static DateTimeOffset? ToOptionalTime(DateTimeOffset moment) => moment.Year == 1 ? null : moment;
 }

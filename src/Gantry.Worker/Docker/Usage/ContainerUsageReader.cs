@@ -24,28 +24,28 @@ internal sealed class ContainerUsageReader(string procFolder)
     {
         try
         {
-            var groups = KernelText(Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture), "cgroup")).Split('\n');
-            if (Folder(groups, "memory", containerId) is not var (memory, isUnified)
-                || Folder(groups, "cpuacct", containerId) is not var (cpu, _)
-                || Folder(groups, "pids", containerId) is not var (pids, _))
+            var groups = ReadKernelText(Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture), "cgroup")).Split('\n');
+            if (FindCgroupFolder(groups, "memory", containerId) is not var (memory, isUnified)
+                || FindCgroupFolder(groups, "cpuacct", containerId) is not var (cpu, _)
+                || FindCgroupFolder(groups, "pids", containerId) is not var (pids, _))
             {
                 return null;
             }
 
-            var count = Number(pids, "pids.current");
+            var count = ReadNumber(pids, "pids.current");
             return isUnified
                 ? new ContainerResourceUsage(
-                    Field(cpu, "cpu.stat", "usage_usec") * 1000,
-                    WorkingSet(Number(memory, "memory.current"), Field(memory, "memory.stat", "inactive_file")),
-                    Number(memory, "memory.max"),
+                    ReadField(cpu, "cpu.stat", "usage_usec") * 1000,
+                    ComputeWorkingSet(ReadNumber(memory, "memory.current"), ReadField(memory, "memory.stat", "inactive_file")),
+                    ReadNumber(memory, "memory.max"),
                     count,
-                    Field(memory, "memory.events", "oom_kill"))
+                    ReadField(memory, "memory.events", "oom_kill"))
                 : new ContainerResourceUsage(
-                    Number(cpu, "cpuacct.usage"),
-                    WorkingSet(Number(memory, "memory.usage_in_bytes"), Field(memory, "memory.stat", "total_inactive_file")),
-                    Number(memory, "memory.limit_in_bytes") is < NoLimit and var limit ? limit : null,
+                    ReadNumber(cpu, "cpuacct.usage"),
+                    ComputeWorkingSet(ReadNumber(memory, "memory.usage_in_bytes"), ReadField(memory, "memory.stat", "total_inactive_file")),
+                    ReadNumber(memory, "memory.limit_in_bytes") is < NoLimit and var limit ? limit : null,
                     count,
-                    Field(memory, "memory.oom_control", "oom_kill"));
+                    ReadField(memory, "memory.oom_control", "oom_kill"));
         }
         catch (IOException)
         {
@@ -62,16 +62,16 @@ internal sealed class ContainerUsageReader(string procFolder)
         var process = Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture));
         try
         {
-            var groups = KernelText(Path.Combine(process, "cgroup")).Split('\n');
-            if (Folder(groups, "memory", containerId) is not var (memory, isUnified) || Folder(groups, "cpuacct", containerId) is not var (cpu, _))
+            var groups = ReadKernelText(Path.Combine(process, "cgroup")).Split('\n');
+            if (FindCgroupFolder(groups, "memory", containerId) is not var (memory, isUnified) || FindCgroupFolder(groups, "cpuacct", containerId) is not var (cpu, _))
                 return null;
             var (used, inactive) = isUnified ? ("memory.current", "inactive_file") : ("memory.usage_in_bytes", "total_inactive_file");
-            return (isUnified ? Field(cpu, "cpu.stat", "usage_usec") * 1000 : Number(cpu, "cpuacct.usage")) is not { } nanos
+            return (isUnified ? ReadField(cpu, "cpu.stat", "usage_usec") * 1000 : ReadNumber(cpu, "cpuacct.usage")) is not { } nanos
                 ? null
                 : new ContainerUsageCounters(
                     nanos,
-                    WorkingSet(Number(memory, used), Field(memory, "memory.stat", inactive)) ?? 0,
-                    DiskOf(groups, containerId) + (hasNetwork ? NetworkOf(process) : default));
+                    ComputeWorkingSet(ReadNumber(memory, used), ReadField(memory, "memory.stat", inactive)) ?? 0,
+                    ReadDiskCounters(groups, containerId) + (hasNetwork ? ReadNetworkCounters(process) : default));
         }
         catch (IOException)
         {
@@ -85,7 +85,7 @@ internal sealed class ContainerUsageReader(string procFolder)
     {
         try
         {
-            return KernelText(Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture), "cgroup")).Contains(containerId, StringComparison.Ordinal);
+            return ReadKernelText(Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture), "cgroup")).Contains(containerId, StringComparison.Ordinal);
         }
         catch (IOException)
         {
@@ -93,20 +93,20 @@ internal sealed class ContainerUsageReader(string procFolder)
         }
     }
 
-    private IoCounters DiskOf(string[] groups, string containerId)
+    private IoCounters ReadDiskCounters(string[] groups, string containerId)
     {
-        if (Folder(groups, "blkio", containerId) is not var (folder, isUnified))
+        if (FindCgroupFolder(groups, "blkio", containerId) is not var (folder, isUnified))
             return default;
-        var text = Text(folder, isUnified ? "io.stat" : "blkio.throttle.io_service_bytes") ?? "";
+        var text = ReadText(folder, isUnified ? "io.stat" : "blkio.throttle.io_service_bytes") ?? "";
         return text.Split('\n').Aggregate(default(IoCounters), static (sum, line) => sum + IoCounters.ParseGroup(line));
     }
 
-    private static IoCounters NetworkOf(string process)
+    private static IoCounters ReadNetworkCounters(string process)
     {
         var sum = default(IoCounters);
-        foreach (var line in (Text(process, "net/dev") ?? "").Split('\n'))
+        foreach (var line in (ReadText(process, "net/dev") ?? "").Split('\n'))
         {
-            if (IoCounters.InterfaceIn(line) is not (null or "lo"))
+            if (IoCounters.ParseInterfaceName(line) is not (null or "lo"))
                 sum += IoCounters.ParseInterface(line);
         }
 
@@ -115,7 +115,7 @@ internal sealed class ContainerUsageReader(string procFolder)
 
     // A container may have cgroups of its own below the engine's: an init system inside moves itself to one. The
     // engine's cgroup is the one with the container's id in its name.
-    private (string Folder, bool IsUnified)? Folder(string[] groups, string controller, string containerId)
+    private (string Folder, bool IsUnified)? FindCgroupFolder(string[] groups, string controller, string containerId)
     {
         string? unified = null;
         foreach (var line in groups)
@@ -123,7 +123,7 @@ internal sealed class ContainerUsageReader(string procFolder)
             // Most lines are of other controllers, and this runs for each container every few seconds.
             if (!line.StartsWith("0:", StringComparison.Ordinal) && !line.Contains(controller, StringComparison.Ordinal))
                 continue;
-            if (line.Split(':', 3) is not [_, var controllers, var path] || Cut(path, containerId) is not { } own)
+            if (line.Split(':', 3) is not [_, var controllers, var path] || TrimToContainer(path, containerId) is not { } own)
                 continue;
             if (_mounts.Controllers.TryGetValue(controller, out var mount) && controllers.Split(',').Contains(controller))
                 return (mount + own, IsUnified: false);
@@ -134,7 +134,7 @@ internal sealed class ContainerUsageReader(string procFolder)
         return unified is null ? null : (unified, IsUnified: true);
     }
 
-    private static string? Cut(string path, string containerId)
+    private static string? TrimToContainer(string path, string containerId)
     {
         var at = path.IndexOf(containerId, StringComparison.Ordinal);
         if (at < 0)
@@ -143,18 +143,18 @@ internal sealed class ContainerUsageReader(string procFolder)
         return end < 0 ? path : path[..end];
     }
 
-    private static long? WorkingSet(long? usage, long? inactiveFile) =>
+    private static long? ComputeWorkingSet(long? usage, long? inactiveFile) =>
         usage is { } all ? Math.Max(0, all - (inactiveFile ?? 0)) : null;
 
     /// <returns>Null if the file is missing or contains <c>max</c>.</returns>
-    private static long? Number(string folder, string file) =>
-        Text(folder, file) is { } text && long.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+    private static long? ReadNumber(string folder, string file) =>
+        ReadText(folder, file) is { } text && long.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
 
-    private static long? Field(string folder, string file, string field)
+    private static long? ReadField(string folder, string file, string field)
     {
-        foreach (var line in (Text(folder, file) ?? "").AsSpan().EnumerateLines())
+        foreach (var line in (ReadText(folder, file) ?? "").AsSpan().EnumerateLines())
         {
             if (line.StartsWith(field) && line.Length > field.Length && line[field.Length] == ' ')
                 return long.Parse(line[(field.Length + 1)..], CultureInfo.InvariantCulture);
@@ -163,14 +163,14 @@ internal sealed class ContainerUsageReader(string procFolder)
         return null;
     }
 
-    private static string? Text(string folder, string file)
+    private static string? ReadText(string folder, string file)
     {
         var path = Path.Combine(folder, file);
-        return File.Exists(path) ? KernelText(path) : null;
+        return File.Exists(path) ? ReadKernelText(path) : null;
     }
 
     // A third of the work of File.ReadAllText, which suits large files. The kernel gives the whole text at once.
-    private static string KernelText(string path)
+    private static string ReadKernelText(string path)
     {
         Span<byte> text = stackalloc byte[LongestText];
         using var file = File.OpenHandle(path);

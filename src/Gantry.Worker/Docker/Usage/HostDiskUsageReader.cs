@@ -4,7 +4,7 @@ namespace Gantry.Worker.Docker.Usage;
 internal static class HostDiskUsageReader
 {
     /// <param name="folder">Any folder on the disk.</param>
-    public static long UsedBytes(string folder)
+    public static long GetUsedBytes(string folder)
     {
         var disk = new DriveInfo(folder);
         return disk.TotalSize - disk.TotalFreeSpace;
@@ -12,7 +12,7 @@ internal static class HostDiskUsageReader
 
     /// <param name="folder">Any folder on the disk. Null, or a folder that does not exist (an engine elsewhere), gives null.</param>
     /// <returns>0 to 1, of the space available to users other than root.</returns>
-    public static double? UsedShare(string? folder)
+    public static double? GetUsedShare(string? folder)
     {
         if (folder is null || !Directory.Exists(folder))
             return null;

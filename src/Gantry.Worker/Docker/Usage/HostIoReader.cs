@@ -10,12 +10,12 @@ internal sealed class HostIoReader(string procFolder, string sysFolder)
     /// </returns>
     public IReadOnlyDictionary<string, IoCounters> Read()
     {
-        var found = Interfaces(name => IsDevice("class/net", name));
+        var found = ReadInterfaces(name => IsDevice("class/net", name));
         if (found.Count == 0)
         {
             // A machine that is itself a container has no physical one.
             var routes = File.ReadLines(Path.Combine(procFolder, "net", "route")).Select(line => line.Split('\t')).Where(r => r is [_, "00000000", ..]).Select(r => r[0]).ToHashSet();
-            found = Interfaces(routes.Contains);
+            found = ReadInterfaces(routes.Contains);
         }
 
         foreach (var line in File.ReadLines(Path.Combine(procFolder, "diskstats")))
@@ -27,12 +27,12 @@ internal sealed class HostIoReader(string procFolder, string sysFolder)
         return found;
     }
 
-    private Dictionary<string, IoCounters> Interfaces(Func<string, bool> isWanted)
+    private Dictionary<string, IoCounters> ReadInterfaces(Func<string, bool> isWanted)
     {
         var found = new Dictionary<string, IoCounters>();
         foreach (var line in File.ReadLines(Path.Combine(procFolder, "net", "dev")))
         {
-            if (IoCounters.InterfaceIn(line) is { } name && isWanted(name))
+            if (IoCounters.ParseInterfaceName(line) is { } name && isWanted(name))
                 found[name] = IoCounters.ParseInterface(line);
         }
 

@@ -31,7 +31,7 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
     {
         var now = new HostReading(reader.ReadCpuTimes(), io.Read(), time.GetTimestamp());
         var earlier = _beforeLast ?? _last;
-        Volatile.Write(ref _latest, reader.Read(now.Cpu, earlier?.Cpu) with { Io = earlier is null ? null : IoBetween(earlier, now) });
+        Volatile.Write(ref _latest, reader.Read(now.Cpu, earlier?.Cpu) with { Io = earlier is null ? null : ComputeIoRates(earlier, now) });
         (_beforeLast, _last) = (_last, now);
     }
 
@@ -44,9 +44,9 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
     }
 
     // A device that appeared since the last sample may already have large counters.
-    private IoRates IoBetween(HostReading earlier, HostReading now) => now.Io
-        .Aggregate(default(IoCounters), (sum, device) => earlier.Io.TryGetValue(device.Key, out var before) ? sum + device.Value.Since(before) : sum)
-        .Over(time.GetElapsedTime(earlier.At, now.At));
+    private IoRates ComputeIoRates(HostReading earlier, HostReading now) => now.Io
+        .Aggregate(default(IoCounters), (sum, device) => earlier.Io.TryGetValue(device.Key, out var before) ? sum + device.Value.Subtract(before) : sum)
+        .ToRates(time.GetElapsedTime(earlier.At, now.At));
 
     private sealed record HostReading(CpuTimes Cpu, IReadOnlyDictionary<string, IoCounters> Io, long At);
 }
@@ -79,7 +79,7 @@ internal readonly record struct CpuTimes(long Busy, long Idle)
     }
 
     /// <returns>Null if there is no tick between the two samples.</returns>
-    public double? BusyShareSince(CpuTimes earlier)
+    public double? GetBusyShareSince(CpuTimes earlier)
     {
         var (busy, idle) = (Busy - earlier.Busy, Idle - earlier.Idle);
         // iowait may decrease (proc(5)), and a share outside 0 to 1 would distort every comparison.

@@ -12,17 +12,17 @@ internal readonly record struct IoCounters(long Received, long Sent, long Read, 
     /// <summary>
     /// Returns the difference from an earlier reading. A counter that decreased was reset, and counts as zero.
     /// </summary>
-    public IoCounters Since(IoCounters earlier) => new(
+    public IoCounters Subtract(IoCounters earlier) => new(
         Math.Max(0, Received - earlier.Received), Math.Max(0, Sent - earlier.Sent), Math.Max(0, Read - earlier.Read), Math.Max(0, Written - earlier.Written));
 
     /// <param name="span">The time in which these bytes passed.</param>
-    public IoRates Over(TimeSpan span) => span <= TimeSpan.Zero
+    public IoRates ToRates(TimeSpan span) => span <= TimeSpan.Zero
         ? new IoRates(0, 0, 0, 0)
         : new IoRates(
             Math.Round(Received / span.TotalSeconds), Math.Round(Sent / span.TotalSeconds), Math.Round(Read / span.TotalSeconds), Math.Round(Written / span.TotalSeconds));
 
     /// <summary>The name in a line of <c>/proc/net/dev</c>; null for those of its heading. Pure.</summary>
-    public static string? InterfaceIn(string line) => line.IndexOf(':') is > 0 and var end ? line[..end].Trim() : null;
+    public static string? ParseInterfaceName(string line) => line.IndexOf(':') is > 0 and var end ? line[..end].Trim() : null;
 
     /// <summary>Parses a line of <c>/proc/net/dev</c>. Pure.</summary>
     public static IoCounters ParseInterface(string line)
@@ -30,7 +30,7 @@ internal readonly record struct IoCounters(long Received, long Sent, long Read, 
         // eth0: bytes packets errs drop fifo frame compressed multicast, and the same of what was sent
         const int sent = 8;
         var fields = line[(line.IndexOf(':') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return fields.Length > sent ? new IoCounters(Number(fields[0]), Number(fields[sent]), 0, 0) : default;
+        return fields.Length > sent ? new IoCounters(ParseNumber(fields[0]), ParseNumber(fields[sent]), 0, 0) : default;
     }
 
     /// <summary>Parses a line of <c>/proc/diskstats</c>. Pure.</summary>
@@ -39,18 +39,18 @@ internal readonly record struct IoCounters(long Received, long Sent, long Read, 
         // major minor name reads merged sectors ms writes merged sectors. Sectors have 512 bytes on every disk.
         const int sectorBytes = 512;
         return line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, _, var name, _, _, var read, _, _, _, var written, ..]
-            ? (name, new IoCounters(0, 0, Number(read) * sectorBytes, Number(written) * sectorBytes))
+            ? (name, new IoCounters(0, 0, ParseNumber(read) * sectorBytes, ParseNumber(written) * sectorBytes))
             : null;
     }
 
     /// <summary>Parses a line of a cgroup's <c>blkio.throttle.io_service_bytes</c> or <c>io.stat</c>. Pure.</summary>
     public static IoCounters ParseGroup(string line) => line.Split(' ') switch
     {
-        [_, "Read", var read] => new IoCounters(0, 0, Number(read), 0),
-        [_, "Write", var written] => new IoCounters(0, 0, 0, Number(written)),
-        [_, ['r', 'b', 'y', 't', 'e', 's', '=', .. var read], ['w', 'b', 'y', 't', 'e', 's', '=', .. var written], ..] => new IoCounters(0, 0, Number(read), Number(written)),
+        [_, "Read", var read] => new IoCounters(0, 0, ParseNumber(read), 0),
+        [_, "Write", var written] => new IoCounters(0, 0, 0, ParseNumber(written)),
+        [_, ['r', 'b', 'y', 't', 'e', 's', '=', .. var read], ['w', 'b', 'y', 't', 'e', 's', '=', .. var written], ..] => new IoCounters(0, 0, ParseNumber(read), ParseNumber(written)),
         _ => default,
     };
 
-    private static long Number(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+    private static long ParseNumber(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

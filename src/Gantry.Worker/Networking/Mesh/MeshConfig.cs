@@ -16,13 +16,13 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
     private const int KeepaliveSeconds = 25;
 
     /// <summary>The node's own address in the mesh.</summary>
-    public IPAddress Address => NodeSubnetCalculator.OwnAddress(Own);
+    public IPAddress Address => NodeSubnetCalculator.GetNodeAddress(Own);
 
     /// <param name="foreign">
     /// Ranges of this machine that are not Gantry's: addresses in them are never routed to another node.
     /// </param>
     /// <returns>Null if there are no peers, or this node is not part of the mesh.</returns>
-    public static MeshConfig? Of(AssignedMesh mesh, NodeId self, IReadOnlyList<string> foreign)
+    public static MeshConfig? Create(AssignedMesh mesh, NodeId self, IReadOnlyList<string> foreign)
     {
         var others = mesh.Nodes.Where(n => n.Id != self && (!mesh.IsEncrypted || n.PublicKey is not null))
             .Select(n => n.Blocks.Any(b => IsForeign(b)) ? n with { Blocks = [.. n.Blocks.Where(b => !IsForeign(b))] } : n)
@@ -31,40 +31,40 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
             ? new MeshConfig(IPNetwork.Parse(own.Range), own.Blocks, mesh.IsEncrypted, others)
             : null;
 
-        bool IsForeign(string block) => foreign.Any(range => NetworkSubnetCalculator.Overlap(range, block));
+        bool IsForeign(string block) => foreign.Any(range => NetworkSubnetCalculator.Overlaps(range, block));
     }
 
     /// <summary>All IPv4 addresses of a node's containers, CIDR.</summary>
-    public static IEnumerable<string> RangesOf(MeshNode node) => node.Blocks.Prepend(node.Range);
+    public static IEnumerable<string> GetRanges(MeshNode node) => node.Blocks.Prepend(node.Range);
 
     /// <summary>The same with its IPv6 addresses.</summary>
-    public static IEnumerable<string> AllRangesOf(MeshNode node) => RangesOf(node).Concat(node.Ipv6Blocks);
+    public static IEnumerable<string> GetAllRanges(MeshNode node) => GetRanges(node).Concat(node.Ipv6Blocks);
 
     /// <summary>Whether an address belongs to a container of this node that others may reach.</summary>
     public bool IsOwn(IPAddress address) => Own.Contains(address) || OwnBlocks.Any(b => IPNetwork.Parse(b).Contains(address));
 
     /// <summary>The configuration for <c>wg syncconf</c>.</summary>
     /// <param name="found">Public keys of peers that stay at the endpoint from which their packets come: behind NAT, it is not the one that they name.</param>
-    public string Configuration(WireGuardKey key, IReadOnlySet<string>? found = null)
+    public string FormatWireGuardConfig(WireGuardKey key, IReadOnlySet<string>? found = null)
     {
         var text = new StringBuilder($"[Interface]\nPrivateKey = {key.Private}\nListenPort = {key.Identity.Port}\n");
         foreach (var node in Others)
-            text.Append($"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", AllRangesOf(node))}\n{(found?.Contains(node.PublicKey ?? "") == true ? "" : $"Endpoint = {EndpointOf(node)}\n")}PersistentKeepalive = {KeepaliveSeconds}\n");
+            text.Append($"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", GetAllRanges(node))}\n{(found?.Contains(node.PublicKey ?? "") == true ? "" : $"Endpoint = {FormatEndpoint(node)}\n")}PersistentKeepalive = {KeepaliveSeconds}\n");
         return text.ToString();
     }
 
-    private static string EndpointOf(MeshNode node) => NetworkSubnetCalculator.JoinHostPort(node.Address, node.Port);
+    private static string FormatEndpoint(MeshNode node) => NetworkSubnetCalculator.JoinHostPort(node.Address, node.Port);
 
     /// <returns>The public keys of nodes that are in both plans and now advertise a different endpoint.</returns>
-    public IReadOnlyList<string> MovedSince(MeshConfig before) =>
-        [.. from now in Others join then in before.Others on now.Id equals then.Id where EndpointOf(now) != EndpointOf(then) select now.PublicKey ?? ""];
+    public IReadOnlyList<string> FindMovedPeers(MeshConfig before) =>
+        [.. from now in Others join then in before.Others on now.Id equals then.Id where FormatEndpoint(now) != FormatEndpoint(then) select now.PublicKey ?? ""];
 
     /// <returns>Public keys of the peers with which there has been a handshake.</returns>
     /// <inheritdoc cref="IsIn" path="/param"/>
-    public static IEnumerable<string> FoundIn(string dump) =>
+    public static IEnumerable<string> ParseConnectedPeers(string dump) =>
         dump.Split('\n').Skip(1).Select(line => line.Split('\t')).Where(peer => peer is [_, _, _, _, not "0", ..]).Select(peer => peer[0]);
 
-    private static string Sorted(IEnumerable<string> ranges) => string.Join(',', ranges.Order(StringComparer.Ordinal));
+    private static string JoinSorted(IEnumerable<string> ranges) => string.Join(',', ranges.Order(StringComparer.Ordinal));
 
     /// <summary>Whether the kernel's peers are those of the plan. Their endpoints may differ: a node that moves is found by its packets.</summary>
     /// <param name="dump">As <c>wg show NAME dump</c> prints it: a line about the interface, then one for each peer, with tabs.</param>
@@ -74,6 +74,6 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
         return lines is [[_, var publicKey, var port, ..], ..]
             && publicKey == key.Identity.PublicKey
             && port == $"{key.Identity.Port}"
-            && lines.Skip(1).Select(peer => (peer[0], Sorted(peer[3].Split(',')))).ToHashSet().SetEquals(Others.Select(n => (n.PublicKey ?? "", Sorted(AllRangesOf(n)))));
+            && lines.Skip(1).Select(peer => (peer[0], JoinSorted(peer[3].Split(',')))).ToHashSet().SetEquals(Others.Select(n => (n.PublicKey ?? "", JoinSorted(GetAllRanges(n)))));
     }
 }

@@ -20,7 +20,7 @@ namespace Gantry.Worker.Networking.Mesh;
 internal sealed record MeshFirewallRules(
     MeshConfig Plan, string Interface, IReadOnlyList<(IPNetwork From, IPNetwork To)> Allowed, IReadOnlyList<(IPAddress From, IPNetwork To, IPAddress As)> Sources)
 {
-    public static MeshFirewallRules Of(AppliedMeshConfig link, IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients)
+    public static MeshFirewallRules Build(AppliedMeshConfig link, IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients)
     {
         List<(IPNetwork Own, string Name, List<IPNetwork> Parts)> spanning =
         [
@@ -49,9 +49,9 @@ internal sealed record MeshFirewallRules(
     public void Write(StringBuilder script, string mark)
     {
         var own = string.Join(", ", Plan.OwnBlocks.Prepend($"{Plan.Own}"));
-        var others = string.Join(", ", Plan.Others.SelectMany(MeshConfig.RangesOf));
-        var nodes = string.Join(", ", Plan.Others.Select(n => NodeSubnetCalculator.OwnAddress(IPNetwork.Parse(n.Range))));
-        Line(script, $$"""
+        var others = string.Join(", ", Plan.Others.SelectMany(MeshConfig.GetRanges));
+        var nodes = string.Join(", ", Plan.Others.Select(n => NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(n.Range))));
+        AppendLine(script, $$"""
               set own_containers {
                 type ipv4_addr; flags interval
                 elements = { {{own}} }
@@ -66,15 +66,15 @@ internal sealed record MeshFirewallRules(
               }
               set allowed {
                 type ipv4_addr . ipv4_addr; flags interval
-            {{Elements(Allowed.Select(a => $"{a.From} . {a.To}"))}}
+            {{FormatElements(Allowed.Select(a => $"{a.From} . {a.To}"))}}
               }
               map sources {
                 type ipv4_addr . ipv4_addr : ipv4_addr; flags interval
-            {{Elements(Sources.Select(s => $"{s.From} . {s.To} : {s.As}"))}}
+            {{FormatElements(Sources.Select(s => $"{s.From} . {s.To} : {s.As}"))}}
               }
               set has_source {
                 type ipv4_addr . ipv4_addr; flags interval
-            {{Elements(Sources.Select(s => $"{s.From} . {s.To}"))}}
+            {{FormatElements(Sources.Select(s => $"{s.From} . {s.To}"))}}
               }
               chain spoof {
                 type filter hook prerouting priority -150; policy accept;
@@ -103,19 +103,19 @@ internal sealed record MeshFirewallRules(
     public void WriteSources(StringBuilder script, string isPublished)
     {
         // The answer must come back here, where the connection was translated.
-        Line(script, $"    {isPublished} ip daddr @other_nodes snat to {Plan.Address}");
-        Line(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr . ip daddr map @sources");
+        AppendLine(script, $"    {isPublished} ip daddr @other_nodes snat to {Plan.Address}");
+        AppendLine(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr . ip daddr map @sources");
 
         // Reached only while the table is replaced. The packet is sent again; with a wrong source, the connection would hang.
-        Line(script, "    ip saddr @own_containers ip daddr @other_nodes ip saddr . ip daddr @has_source drop");
-        Line(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr");
+        AppendLine(script, "    ip saddr @own_containers ip daddr @other_nodes ip saddr . ip daddr @has_source drop");
+        AppendLine(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr");
 
         // Matches the node's own processes: any other traffic to other nodes was dropped earlier.
-        Line(script, $"    ip daddr @other_nodes snat to {Plan.Address}");
+        AppendLine(script, $"    ip daddr @other_nodes snat to {Plan.Address}");
     }
 
-    private static string Elements(IEnumerable<string> all) =>
+    private static string FormatElements(IEnumerable<string> all) =>
         string.Join(", ", all.Distinct().Order(StringComparer.Ordinal)) is { Length: > 0 } list ? string.Create(CultureInfo.InvariantCulture, $"    elements = {{ {list} }}") : "";
 
-    private static void Line(StringBuilder script, string line) => script.Append(line).Append('\n');
+    private static void AppendLine(StringBuilder script, string line) => script.Append(line).Append('\n');
 }

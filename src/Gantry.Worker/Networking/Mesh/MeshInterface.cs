@@ -44,7 +44,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     /// <summary>Name of the interface that leads to the other nodes.</summary>
     /// <exception cref="NetworkingException">The address of a node does not resolve.</exception>
-    public async Task<string> NameForAsync(MeshConfig plan, CancellationToken ct) => plan.IsEncrypted ? name : (await PathToAsync(plan.Others[0], ct)).Device;
+    public async Task<string> ResolveNameAsync(MeshConfig plan, CancellationToken ct) => plan.IsEncrypted ? name : (await FindRouteAsync(plan.Others[0], ct)).Device;
 
     /// <summary>Makes the kernel agree with the plan. Changes nothing if it already does.</summary>
     /// <returns>Whether anything had to be changed.</returns>
@@ -55,14 +55,14 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         {
             await RemoveLinkAsync(ct);
             _mayHaveLoopbackAddress = true;
-            return await RouteAsync(plan, Loopback, ct);
+            return await ApplyRoutesAsync(plan, Loopback, ct);
         }
 
         var isChanged = !Exists(name);
         if (isChanged)
             await RemoveLoopbackAddressAsync(ct);
-        isChanged |= await EncryptAsync(plan, key ?? throw NotInstalled("the wg command is missing"), ct);
-        return await RouteAsync(plan, name, ct) || isChanged;
+        isChanged |= await EncryptAsync(plan, key ?? throw CreateNotInstalledError("the wg command is missing"), ct);
+        return await ApplyRoutesAsync(plan, name, ct) || isChanged;
     }
 
     /// <summary>Ends the connections to other nodes. Routes go with the node's own address.</summary>
@@ -98,13 +98,13 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         }
 
         // WireGuard would find a node that moved by its next packet, which may be a keepalive in 25 s.
-        var moved = plan.MovedSince(_encrypted ?? plan);
+        var moved = plan.FindMovedPeers(_encrypted ?? plan);
         var dump = await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["show", name, "dump"], "", ct) is { IsOk: true } shown ? shown.Output : "";
         var isChanged = moved.Count > 0 || !plan.IsIn(dump, secret);
         if (isChanged)
-            await SyncAsync(plan.Configuration(secret, MeshConfig.FoundIn(dump).Except(moved).ToHashSet()), ct);
+            await SyncAsync(plan.FormatWireGuardConfig(secret, MeshConfig.ParseConnectedPeers(dump).Except(moved).ToHashSet()), ct);
         if (isChanged || _encrypted is null)
-            _addresses = await Task.WhenAll(plan.Others.Select(node => AddressOfAsync(node, ct)));
+            _addresses = await Task.WhenAll(plan.Others.Select(node => ResolveAddressAsync(node, ct)));
         _encrypted = plan;
         await FollowPathMtuAsync(ct);
         return isChanged;
@@ -122,17 +122,17 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     {
         if (await SystemCommandResult.TryRunAsync(Ip, ["link", "add", name, "type", "wireguard"], "", ct) is { IsOk: true })
             return;
-        var started = await SystemCommandResult.TryRunAsync("wireguard-go", [name], "", ct) ?? throw NotInstalled("this kernel does not support WireGuard, and wireguard-go is not installed");
+        var started = await SystemCommandResult.TryRunAsync("wireguard-go", [name], "", ct) ?? throw CreateNotInstalledError("this kernel does not support WireGuard, and wireguard-go is not installed");
         if (!started.IsOk)
             throw new NetworkingException($"wireguard-go did not start: {started.Errors.Trim()}");
     }
 
     /// <param name="device">The interface that gets the node's own address.</param>
-    private async Task<bool> RouteAsync(MeshConfig plan, string device, CancellationToken ct)
+    private async Task<bool> ApplyRoutesAsync(MeshConfig plan, string device, CancellationToken ct)
     {
-        var wanted = plan.IsEncrypted ? [.. plan.Others.SelectMany(MeshConfig.RangesOf).Select(r => $"{Shown(r)} dev {device} src {plan.Address}")] : await ViaAsync(plan, ct);
+        var wanted = plan.IsEncrypted ? [.. plan.Others.SelectMany(MeshConfig.GetRanges).Select(r => $"{FormatRange(r)} dev {device} src {plan.Address}")] : await BuildDirectRoutesAsync(plan, ct);
         var known = await RunAsync(["-4", "-o", "route", "show", "table", "main"], ct);
-        var ours = known.Split('\n').Select(Trimmed).Where(r => r.EndsWith($" src {plan.Address}", StringComparison.Ordinal)).ToList();
+        var ours = known.Split('\n').Select(NormalizeRoute).Where(r => r.EndsWith($" src {plan.Address}", StringComparison.Ordinal)).ToList();
         var address = await RunAsync(["-4", "-o", "address", "show", "dev", device], ct);
         var hasAddress = address.Contains($" {plan.Address}/32 ", StringComparison.Ordinal);
         if (hasAddress && ours.ToHashSet().SetEquals(wanted))
@@ -152,20 +152,20 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     }
 
     // "10.128.64.0/18 dev gantryx scope link src 10.128.63.129": the scope follows from the rest.
-    private static string Trimmed(string route) => route.Trim().Replace(" scope link", "", StringComparison.Ordinal);
+    private static string NormalizeRoute(string route) => route.Trim().Replace(" scope link", "", StringComparison.Ordinal);
 
     // A single address is listed without its prefix length.
-    private static string Shown(string range) => range.EndsWith("/32", StringComparison.Ordinal) ? range[..^3] : range;
+    private static string FormatRange(string range) => range.EndsWith("/32", StringComparison.Ordinal) ? range[..^3] : range;
 
-    private static async Task<List<string>> ViaAsync(MeshConfig plan, CancellationToken ct)
+    private static async Task<List<string>> BuildDirectRoutesAsync(MeshConfig plan, CancellationToken ct)
     {
         var routes = new List<string>();
         foreach (var node in plan.Others)
         {
-            var (address, device, isDirect) = await PathToAsync(node, ct);
+            var (address, device, isDirect) = await FindRouteAsync(node, ct);
             if (!isDirect)
                 throw new NetworkingException($"Node {node.Name} ({address}) is not in the same local network, so it can only be reached through the WireGuard mesh, which is off. Run 'gantry cluster update --mesh wireguard'.");
-            routes.AddRange(MeshConfig.RangesOf(node).Select(r => $"{Shown(r)} via {address} dev {device} src {plan.Address}"));
+            routes.AddRange(MeshConfig.GetRanges(node).Select(r => $"{FormatRange(r)} via {address} dev {device} src {plan.Address}"));
         }
 
         return routes;
@@ -174,7 +174,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     // The smallest on the way to any node: a packet that is too large for one would be lost there.
     private async Task FollowPathMtuAsync(CancellationToken ct)
     {
-        var mtu = Math.Clamp(_addresses.Select(PathMtuTo).Min() ?? DefaultMtu, LeastMtu, DefaultMtu);
+        var mtu = Math.Clamp(_addresses.Select(GetPathMtu).Min() ?? DefaultMtu, LeastMtu, DefaultMtu);
         if (mtu == _mtu)
             return;
         await RunAsync(["link", "set", name, "mtu", $"{mtu - Overhead}"], ct);
@@ -186,7 +186,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     /// Sends nothing.
     /// </summary>
     /// <returns>Null while there is no route.</returns>
-    private static int? PathMtuTo(IPAddress address)
+    private static int? GetPathMtu(IPAddress address)
     {
         // source: ip(7) IP_MTU at IPPROTO_IP, ipv6(7) IPV6_MTU at IPPROTO_IPV6
         var (level, option) = address.AddressFamily == AddressFamily.InterNetwork ? (0, 14) : (41, 24);
@@ -204,7 +204,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         }
     }
 
-    private static async Task<IPAddress> AddressOfAsync(MeshNode node, CancellationToken ct)
+    private static async Task<IPAddress> ResolveAddressAsync(MeshNode node, CancellationToken ct)
     {
         try
         {
@@ -216,9 +216,9 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         }
     }
 
-    private static async Task<(IPAddress Address, string Device, bool IsDirect)> PathToAsync(MeshNode node, CancellationToken ct)
+    private static async Task<(IPAddress Address, string Device, bool IsDirect)> FindRouteAsync(MeshNode node, CancellationToken ct)
     {
-        var address = await AddressOfAsync(node, ct);
+        var address = await ResolveAddressAsync(node, ct);
         var words = (await RunAsync(["-o", "route", "get", $"{address}"], ct)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var device = words[Array.IndexOf(words, "dev") + 1];
         return (address, device, !words.Contains("via"));
@@ -226,7 +226,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     /// <summary>The largest packet that an interface sends, in bytes.</summary>
     /// <exception cref="NetworkingException">There is no such interface.</exception>
-    public static async Task<int> MtuAsync(string device, CancellationToken ct)
+    public static async Task<int> ReadMtuAsync(string device, CancellationToken ct)
     {
         var link = (await RunAsync(["-o", "link", "show", "dev", device], ct)).Split(' ');
         return int.Parse(link[Array.IndexOf(link, "mtu") + 1], CultureInfo.InvariantCulture);
@@ -241,6 +241,6 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         return run.IsOk ? run.Output : throw new NetworkingException($"'{Ip} {string.Join(' ', arguments)}' failed: {run.Errors.Trim()}");
     }
 
-    private static NetworkingException NotInstalled(string what) =>
+    private static NetworkingException CreateNotInstalledError(string what) =>
         new($"Containers on other nodes cannot be reached: {what}. Install the packages wireguard-tools and wireguard-go, or, if all nodes are on one trusted network, run 'gantry cluster update --mesh off'.");
 }

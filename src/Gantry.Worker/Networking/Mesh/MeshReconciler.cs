@@ -38,7 +38,7 @@ internal sealed partial class MeshReconciler(
     public DateTimeOffset? RepairedAt { get; private set; }
 
     /// <summary>Starts with the nodes that the previous process knew.</summary>
-    public void Recall(AssignedMesh? mesh) => _assigned = mesh;
+    public void Restore(AssignedMesh? mesh) => _assigned = mesh;
 
     /// <summary>
     /// Returns when the kernel has the connections, or cannot have them soon: packet rules that follow then reach all
@@ -74,9 +74,9 @@ internal sealed partial class MeshReconciler(
     {
         try
         {
-            var foreign = await ShareAsync(mesh, ct);
+            var foreign = await ConfigureSharedSubnetsAsync(mesh, ct);
             var isRepair = mesh == _applied && foreign.SequenceEqual(_foreign);
-            var wanted = isRepair ? _link : MeshConfig.Of(mesh, self, foreign) is { } plan ? new AppliedMeshConfig(plan, await link.NameForAsync(plan, ct)) : null;
+            var wanted = isRepair ? _link : MeshConfig.Create(mesh, self, foreign) is { } plan ? new AppliedMeshConfig(plan, await link.ResolveNameAsync(plan, ct)) : null;
             if (wanted is null)
                 await link.RemoveAsync(ct);
             else if (await link.ApplyAsync(wanted.Plan, ct) && isRepair)
@@ -107,7 +107,7 @@ internal sealed partial class MeshReconciler(
 
     /// <summary>Lets containers reach others of their own subnet that run on other nodes.</summary>
     /// <returns>Ranges of this machine that are not Gantry's, if it matters.</returns>
-    private async Task<IReadOnlyList<string>> ShareAsync(AssignedMesh mesh, CancellationToken ct)
+    private async Task<IReadOnlyList<string>> ConfigureSharedSubnetsAsync(AssignedMesh mesh, CancellationToken ct)
     {
         if (mesh.Nodes.All(n => n.Blocks.Count == 0))
             return [];
@@ -116,7 +116,7 @@ internal sealed partial class MeshReconciler(
         foreach (var connected in LocalSubnet.ReadAll().Where(c => c.Interface != link.Name))
         {
             if (shared.Contains($"{connected.Range}"))
-                await LocalBridges.AnswerForOthersAsync(connected.Interface, ct);
+                await LocalBridges.EnableProxyArpAsync(connected.Interface, ct);
             else
                 foreign.Add($"{connected.Range}");
         }

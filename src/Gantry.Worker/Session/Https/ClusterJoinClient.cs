@@ -15,25 +15,25 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
     /// <exception cref="WorkerConnectionException">The manager cannot be reached, does not match the token, or rejects the node.</exception>
     public async Task<NodeCredentials> JoinAsync(Uri manager, EncodedJoinToken token, string hostname, string address, CancellationToken ct)
     {
-        var authority = await AuthorityAsync(manager, token.Authority, ct);
-        using var connection = new ManagerConnection(manager, ManagerCertificateValidator.Options([authority], own: null), time);
-        var request = new JoinRequest(token.Id, token.Secret, NodeRole.Worker, folder.SigningRequest(), hostname, address);
-        var answer = await connection.AskAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, ct);
-        return folder.Keep(answer.Managers.Count > 0 ? answer : answer with { Managers = [manager.ToString()] });
+        var authority = await FetchAuthorityAsync(manager, token.Authority, ct);
+        using var connection = new ManagerConnection(manager, ManagerCertificateValidator.CreateOptions([authority], own: null), time);
+        var request = new JoinRequest(token.Id, token.Secret, NodeRole.Worker, folder.CreateSigningRequest(), hostname, address);
+        var answer = await connection.CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, ct);
+        return folder.Save(answer.Managers.Count > 0 ? answer : answer with { Managers = [manager.ToString()] });
     }
 
     /// <summary>Gets the id of the cluster whose CA a token names. Sends no secret.</summary>
     /// <returns>Null if the manager does not report it.</returns>
     /// <exception cref="WorkerConnectionException">The manager cannot be reached or does not match the token.</exception>
-    public async Task<string?> ClusterAsync(Uri manager, EncodedJoinToken token, CancellationToken ct)
+    public async Task<string?> FetchClusterIdAsync(Uri manager, EncodedJoinToken token, CancellationToken ct)
     {
-        var authority = await AuthorityAsync(manager, token.Authority, ct);
-        using var connection = new ManagerConnection(manager, ManagerCertificateValidator.Options([authority], own: null), time);
+        var authority = await FetchAuthorityAsync(manager, token.Authority, ct);
+        using var connection = new ManagerConnection(manager, ManagerCertificateValidator.CreateOptions([authority], own: null), time);
         return (await connection.ShowAsync(AuthorityPath, ClusterIdHeader.Cluster, LongestAuthorities, ct)).Said;
     }
 
     // The other side is not authenticated yet. We accept only a certificate with the token's fingerprint from it.
-    private async Task<X509Certificate2> AuthorityAsync(Uri manager, string fingerprint, CancellationToken ct)
+    private async Task<X509Certificate2> FetchAuthorityAsync(Uri manager, string fingerprint, CancellationToken ct)
     {
         var anybody = new SslClientAuthenticationOptions
         {

@@ -31,7 +31,7 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
     /// connection; the manager is alive then, and gets further heartbeats meanwhile.
     /// </summary>
     /// <exception cref="WorkerConnectionException">There was no response, or the manager closed the stream.</exception>
-    public async Task BeatAsync(Heartbeat heartbeat, CancellationToken ct)
+    public async Task SendHeartbeatAsync(Heartbeat heartbeat, CancellationToken ct)
     {
         byte[] line = [.. JsonWithoutDefaults.WriteBytes(heartbeat), (byte)'\n'];
         try
@@ -41,7 +41,7 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
                 await stream.WriteAsync(line, ct).AsTask().WaitAsync(AnswersWithin, time, ct);
                 _unanswered++;
             }
-            while (!await IsHeardAsync(ct));
+            while (!await TryWaitForResponseAsync(ct));
         }
         catch (TimeoutException late)
         {
@@ -56,14 +56,14 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
     public void Dispose() => stream.Dispose();
 
     /// <returns>False if there is no response yet and the next heartbeat is due.</returns>
-    private async Task<bool> IsHeardAsync(CancellationToken ct)
+    private async Task<bool> TryWaitForResponseAsync(CancellationToken ct)
     {
         while (_unanswered > 0)
         {
             _next ??= ReadAsync(ct);
             try
             {
-                Take(await _next.WaitAsync(BeatsAgainAfter, time, ct));
+                HandleResponse(await _next.WaitAsync(BeatsAgainAfter, time, ct));
             }
             catch (TimeoutException) when (over.Contact.Silence < AnswersWithin)
             {
@@ -74,7 +74,7 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
         return true;
     }
 
-    private void Take(HeartbeatResponse answer)
+    private void HandleResponse(HeartbeatResponse answer)
     {
         _next = null;
         _unanswered--;

@@ -35,13 +35,13 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
 
     public NodeCredentials Credentials => Volatile.Read(ref _credentials);
 
-    public async Task<WorkerHelloResponse> HelloAsync(WorkerHello hello, CancellationToken ct)
+    public async Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct)
     {
         var main = Dial();
         try
         {
-            var welcome = await main.AskAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, Path(hello.NodeId, "hello"), hello, ct);
-            Learn(welcome);
+            var welcome = await main.CallAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, BuildPath(hello.NodeId, "hello"), hello, ct);
+            SaveManagers(welcome);
             return welcome;
         }
         catch (WorkerConnectionException)
@@ -54,7 +54,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, [EnumeratorCancellation] CancellationToken ct)
     {
         var main = Main;
-        await using var stream = await main.ListenAsync(Path(node, "assignments"), ct);
+        await using var stream = await main.ListenAsync(BuildPath(node, "assignments"), ct);
         var reader = PipeReader.Create(stream);
         while (true)
         {
@@ -80,7 +80,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         }
     }
 
-    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => Main.PostAsync(Path(report.NodeId, "reports"), report, within: null, ct);
+    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => Main.PostAsync(BuildPath(report.NodeId, "reports"), report, within: null, ct);
 
     /// <summary>Tells the manager that this worker stops. Call it after the session has ended.</summary>
     /// <exception cref="WorkerConnectionException">The manager cannot be reached.</exception>
@@ -88,13 +88,13 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     {
         // The session's own stream may have been cancelled in the middle of a line.
         using var heartbeats = await HeartbeatStream.OpenAsync(Main, node, time, ct);
-        await heartbeats.BeatAsync(new Heartbeat(Term: 0, Version: 0) { IsStopping = true }, ct);
+        await heartbeats.SendHeartbeatAsync(new Heartbeat(Term: 0, Version: 0) { IsStopping = true }, ct);
     }
 
-    public async Task<HeartbeatResponse> HeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
+    public async Task<HeartbeatResponse> SendHeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
     {
-        var pulse = await PulseAsync(node, ct);
-        await pulse.BeatAsync(heartbeat, ct);
+        var pulse = await GetHeartbeatStreamAsync(node, ct);
+        await pulse.SendHeartbeatAsync(heartbeat, ct);
         var known = Credentials;
         if (pulse.Said.Authorities is { } announced && (announced != known.Fingerprints || !known.IsOfNewest))
             Volatile.Read(ref _behind).TrySetResult();
@@ -105,19 +105,19 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     /// Completes when the manager reports that its CAs differ from those that this node knows, or that this node's
     /// certificate is from an old CA.
     /// </summary>
-    public Task WhenBehind() => Volatile.Read(ref _behind).Task;
+    public Task WaitForCaChangeAsync() => Volatile.Read(ref _behind).Task;
 
-    public Task ReportAsync(NodeReport report, CancellationToken ct) => Main.PostAsync(Path(report.NodeId, "tell"), report, within: null, ct);
+    public Task ReportAsync(NodeReport report, CancellationToken ct) => Main.PostAsync(BuildPath(report.NodeId, "tell"), report, within: null, ct);
 
-    public Task<RegistryLogin?> LoginForAsync(NodeId node, string registryHost, CancellationToken ct) =>
-        Main.FindAsync<RegistryLogin>(Path(node, $"logins/{Uri.EscapeDataString(registryHost)}"), ct);
+    public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
+        Main.FindAsync<RegistryLogin>(BuildPath(node, $"logins/{Uri.EscapeDataString(registryHost)}"), ct);
 
-    public Task<SecretValue?> SecretForAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct) =>
-        Main.FindAsync<SecretValue>(Path(node, string.Create(CultureInfo.InvariantCulture, $"files/{kind}/{Uri.EscapeDataString(name)}/{version}")), ct);
+    public Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct) =>
+        Main.FindAsync<SecretValue>(BuildPath(node, string.Create(CultureInfo.InvariantCulture, $"files/{kind}/{Uri.EscapeDataString(name)}/{version}")), ct);
 
-    public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) => Streams.OpenAsync(Path(node, $"streams/{streamId}"), ct);
+    public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) => Streams.OpenAsync(BuildPath(node, $"streams/{streamId}"), ct);
 
-    public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) => Streams.OpenAsync(Path(node, "images"), ct);
+    public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) => Streams.OpenAsync(BuildPath(node, "images"), ct);
 
     /// <summary>
     /// Requests and stores the node's next certificate and the current CAs. The session continues: new requests use the
@@ -128,15 +128,15 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         var id = Credentials.Id;
         Volatile.Write(ref _behind, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         using var connection = Connect();
-        var answer = await connection.AskAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, Path(id, "renew"), new CertificateRenewalRequest(folder.SigningRequest()), ct);
+        var answer = await connection.CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, BuildPath(id, "renew"), new CertificateRenewalRequest(folder.CreateSigningRequest()), ct);
         lock (_lock)
         {
-            Volatile.Write(ref _credentials, folder.Keep(answer));
+            Volatile.Write(ref _credentials, folder.Save(answer));
             ChangeOver();
         }
     }
 
-    public void Dispose() => HangUp();
+    public void Dispose() => CloseConnections();
 
     private ManagerConnection Main => _main ?? throw new WorkerConnectionException("The worker has no session with the manager yet.");
 
@@ -149,7 +149,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         }
     }
 
-    private static string Path(NodeId node, string rest) => $"/v1/link/{node}/{rest}";
+    private static string BuildPath(NodeId node, string rest) => $"/v1/link/{node}/{rest}";
 
     private static bool TryTake(ref ReadOnlySequence<byte> rest, out ManagerToWorkerMessage message)
     {
@@ -162,7 +162,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     }
 
     // A new certificate needs a new connection, and heartbeats use it from then on.
-    private async Task<HeartbeatStream> PulseAsync(NodeId node, CancellationToken ct)
+    private async Task<HeartbeatStream> GetHeartbeatStreamAsync(NodeId node, CancellationToken ct)
     {
         var main = Main;
         if (_pulse is { } pulse && pulse.Over == main)
@@ -176,7 +176,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     {
         lock (_lock)
         {
-            HangUp();
+            CloseConnections();
             return _main = Connect();
         }
     }
@@ -198,7 +198,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         }
     }
 
-    private void HangUp()
+    private void CloseConnections()
     {
         _left.ForEach(c => c.Dispose());
         _left.Clear();
@@ -212,11 +212,11 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     {
         var known = Credentials;
         var manager = known.Managers[_turn % known.Managers.Count];
-        return new ManagerConnection(new Uri(manager), ManagerCertificateValidator.Options(known.Authorities, known.Certificate), time);
+        return new ManagerConnection(new Uri(manager), ManagerCertificateValidator.CreateOptions(known.Authorities, known.Certificate), time);
     }
 
     // Managers and their CAs change: store the current ones for the time when the known ones are gone.
-    private void Learn(WorkerHelloResponse welcome)
+    private void SaveManagers(WorkerHelloResponse welcome)
     {
         lock (_lock)
         {
@@ -228,11 +228,11 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
             {
                 IssuedAt = known.IssuedAt,
             };
-            var isNews = !welcome.Managers.SequenceEqual(known.Managers) || welcome.NodeName != known.Name || Plain(answer.Authorities) != Plain(held);
+            var isNews = !welcome.Managers.SequenceEqual(known.Managers) || welcome.NodeName != known.Name || RemoveLineEndings(answer.Authorities) != RemoveLineEndings(held);
             if (welcome.Managers.Count > 0 && isNews)
-                Volatile.Write(ref _credentials, folder.Keep(answer));
+                Volatile.Write(ref _credentials, folder.Save(answer));
         }
     }
 
-    private static string Plain(string pem) => pem.ReplaceLineEndings("");
+    private static string RemoveLineEndings(string pem) => pem.ReplaceLineEndings("");
 }

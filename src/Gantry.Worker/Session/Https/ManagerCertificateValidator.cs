@@ -15,16 +15,16 @@ internal static class ManagerCertificateValidator
     /// use, and workers may connect to an address that the manager does not know (NAT, a name in front of several).
     /// </summary>
     /// <param name="own">The node's certificate; null if it has none yet.</param>
-    public static SslClientAuthenticationOptions Options(X509Certificate2Collection authorities, X509Certificate2? own) => new()
+    public static SslClientAuthenticationOptions CreateOptions(X509Certificate2Collection authorities, X509Certificate2? own) => new()
     {
         ClientCertificateContext = own is null ? null : SslStreamCertificateContext.Create(own, null, offline: true),
-        CertificateChainPolicy = Policy(authorities),
+        CertificateChainPolicy = CreatePolicy(authorities),
         RemoteCertificateValidationCallback = static (_, _, _, errors) => (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
     };
 
-    private static X509ChainPolicy Policy(X509Certificate2Collection authorities)
+    private static X509ChainPolicy CreatePolicy(X509Certificate2Collection authorities)
     {
-        var policy = ClusterCertificateValidator.PolicyOf(authorities);
+        var policy = ClusterCertificateValidator.CreatePolicy(authorities);
         policy.ApplicationPolicy.Add(ServerUse);
         return policy;
     }

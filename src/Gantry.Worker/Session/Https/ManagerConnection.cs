@@ -41,7 +41,7 @@ internal sealed class ManagerConnection : IDisposable
     /// <summary>When data last arrived on this connection. Readers of endless streams must update it.</summary>
     public ManagerContactTracker Contact { get; }
 
-    public async Task<TAnswer> AskAsync<TAsked, TAnswer>(HttpMethod method, string path, TAsked asked, CancellationToken ct)
+    public async Task<TAnswer> CallAsync<TAsked, TAnswer>(HttpMethod method, string path, TAsked asked, CancellationToken ct)
     {
         using var answer = await SendAsync(method, path, JsonWithoutDefaults.WriteBytes(asked), ct);
         return await ReadAsync<TAnswer>(answer, ct);
@@ -59,7 +59,7 @@ internal sealed class ManagerConnection : IDisposable
         await using var text = await answer.Content.ReadAsStreamAsync(ct);
         var bytes = new byte[most];
         var length = await text.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
-        return (System.Text.Encoding.ASCII.GetString(bytes, 0, length), HeaderOf(answer, header));
+        return (System.Text.Encoding.ASCII.GetString(bytes, 0, length), GetHeader(answer, header));
     }
 
     /// <returns>Null if the manager does not have it.</returns>
@@ -81,9 +81,9 @@ internal sealed class ManagerConnection : IDisposable
     public async Task<Stream> OpenAsync(string path, CancellationToken ct)
     {
         var body = new PushStreamContent();
-        var request = Request(HttpMethod.Post, path);
+        var request = CreateRequest(HttpMethod.Post, path);
         request.Content = body;
-        var answer = await CheckedAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), AnswersWithin, ct);
+        var answer = await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), AnswersWithin, ct);
         try
         {
             var opened = await body.Opened.WaitAsync(AnswersWithin, _time, ct);
@@ -100,10 +100,10 @@ internal sealed class ManagerConnection : IDisposable
 
     public void Dispose() => _client.Dispose();
 
-    private static string? HeaderOf(HttpResponseMessage answer, string header) =>
+    private static string? GetHeader(HttpResponseMessage answer, string header) =>
         answer.Headers.TryGetValues(header, out var values) ? string.Join(',', values) : null;
 
-    private static HttpRequestMessage Request(HttpMethod method, string path) =>
+    private static HttpRequestMessage CreateRequest(HttpMethod method, string path) =>
         new(method, path) { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
 
     private static async Task<T> ReadAsync<T>(HttpResponseMessage answer, CancellationToken ct) =>
@@ -111,13 +111,13 @@ internal sealed class ManagerConnection : IDisposable
 
     private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, byte[]? body, CancellationToken ct, TimeSpan? within = null)
     {
-        var request = Request(method, path);
+        var request = CreateRequest(method, path);
         if (body is not null)
             request.Content = new ByteArrayContent(body) { Headers = { ContentType = Json } };
-        return await CheckedAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), within ?? AnswersWithin, ct);
+        return await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), within ?? AnswersWithin, ct);
     }
 
-    private async Task<HttpResponseMessage> CheckedAsync(Task<HttpResponseMessage> sent, TimeSpan within, CancellationToken ct)
+    private async Task<HttpResponseMessage> EnsureSuccessAsync(Task<HttpResponseMessage> sent, TimeSpan within, CancellationToken ct)
     {
         try
         {
@@ -125,31 +125,31 @@ internal sealed class ManagerConnection : IDisposable
             if (answer.IsSuccessStatusCode)
                 return answer;
             using (answer)
-                throw await RefusalAsync(answer, ct);
+                throw await ToExceptionAsync(answer, ct);
         }
         catch (TimeoutException late)
         {
             throw new WorkerConnectionException($"{Manager} did not respond within {within.TotalSeconds:0.#} s.", late);
         }
-        catch (HttpRequestException failed) when (Innermost(failed) is AuthenticationException)
+        catch (HttpRequestException failed) when (GetInnermostException(failed) is AuthenticationException)
         {
             throw new WorkerConnectionException($"{Manager} has a certificate from an unknown CA: the cluster's CA was rotated while this machine was offline, or someone is intercepting the connection. If the CA was rotated, join again with a new token (gantry node token create). The machine then joins as the same node.", failed);
         }
         catch (HttpRequestException failed)
         {
-            throw new WorkerConnectionException($"Cannot reach {Manager}: {Innermost(failed).Message}", failed);
+            throw new WorkerConnectionException($"Cannot reach {Manager}: {GetInnermostException(failed).Message}", failed);
         }
     }
 
-    private async Task<WorkerConnectionException> RefusalAsync(HttpResponseMessage answer, CancellationToken ct)
+    private async Task<WorkerConnectionException> ToExceptionAsync(HttpResponseMessage answer, CancellationToken ct)
     {
         var body = await answer.Content.ReadAsByteArrayAsync(ct);
         var isRefused = answer.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized or HttpStatusCode.BadRequest;
-        return new WorkerConnectionException(DetailOf(body) ?? $"{Manager} returned status {(int)answer.StatusCode}.") { IsRefused = isRefused };
+        return new WorkerConnectionException(ReadProblemDetail(body) ?? $"{Manager} returned status {(int)answer.StatusCode}.") { IsRefused = isRefused };
     }
 
     // Reads a problem document (RFC 9457); any other response is reported by its status.
-    private static string? DetailOf(byte[] body)
+    private static string? ReadProblemDetail(byte[] body)
     {
         try
         {
@@ -162,5 +162,5 @@ internal sealed class ManagerConnection : IDisposable
         }
     }
 
-    private static Exception Innermost(Exception failure) => failure.InnerException is { } inner ? Innermost(inner) : failure;
+    private static Exception GetInnermostException(Exception failure) => failure.InnerException is { } inner ? GetInnermostException(inner) : failure;
 }

@@ -22,7 +22,7 @@ internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient link
         var leastWait = TimeSpan.Zero;
         while (true)
         {
-            var behind = link.WhenBehind();
+            var behind = link.WaitForCaChangeAsync();
             var due = link.Credentials.RenewAt - time.GetUtcNow();
             var left = due > leastWait ? due : leastWait;
             if (left <= TimeSpan.Zero || behind.IsCompleted)

@@ -19,7 +19,7 @@ internal sealed record NodeCredentials(
     public DateTimeOffset RenewAt => IssuedAt + ((new DateTimeOffset(Certificate.NotAfter.ToUniversalTime()) - IssuedAt) * 2 / 3);
 
     /// <summary>SHA-256 of each CA, in order, separated by commas.</summary>
-    public string Fingerprints { get; } = string.Join(',', Authorities.Select(a => StableHash.Sha256Hex(a.RawData)));
+    public string Fingerprints { get; } = string.Join(',', Authorities.Select(a => StableHash.ComputeSha256Hex(a.RawData)));
 
     /// <summary>Whether the node's certificate was issued by the current CA.</summary>
     public bool IsOfNewest { get; } = Authorities.Count > 0 && IsIssuedBy(Authorities[0], Certificate);
@@ -27,7 +27,7 @@ internal sealed record NodeCredentials(
     // The old and the new CA have the same name: only the signature tells them apart.
     private static bool IsIssuedBy(X509Certificate2 authority, X509Certificate2 certificate)
     {
-        using var chain = new X509Chain { ChainPolicy = ClusterCertificateValidator.PolicyOf([authority]) };
+        using var chain = new X509Chain { ChainPolicy = ClusterCertificateValidator.CreatePolicy([authority]) };
         chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         return chain.Build(certificate);
     }

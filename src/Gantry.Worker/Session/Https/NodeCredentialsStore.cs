@@ -24,7 +24,7 @@ internal sealed class NodeCredentialsStore(string path)
     /// Creates a certificate signing request in PEM for the node's key, and the key if there is none. Names in the
     /// request are ignored.
     /// </summary>
-    public string SigningRequest()
+    public string CreateSigningRequest()
     {
         using var key = OpenOrMakeKey();
         return new CertificateRequest("CN=gantry-node", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();
@@ -34,12 +34,12 @@ internal sealed class NodeCredentialsStore(string path)
     /// <exception cref="InvalidDataException">The files are unreadable or incomplete.</exception>
     public NodeCredentials? Read()
     {
-        if (!File.Exists(PathOf(AnswerFile)))
+        if (!File.Exists(GetPath(AnswerFile)))
             return null;
         try
         {
-            var answer = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(PathOf(AnswerFile)));
-            return Credentials(answer, File.ReadAllText(PathOf(KeyFile)));
+            var answer = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(GetPath(AnswerFile)));
+            return CreateCredentials(answer, File.ReadAllText(GetPath(KeyFile)));
         }
         catch (Exception damaged) when (damaged is System.Text.Json.JsonException or CryptographicException or FileNotFoundException)
         {
@@ -48,10 +48,10 @@ internal sealed class NodeCredentialsStore(string path)
     }
 
     /// <summary>Stores the manager's response. After a crash in between, the previous files are still valid.</summary>
-    public NodeCredentials Keep(JoinResponse answer)
+    public NodeCredentials Save(JoinResponse answer)
     {
-        var credentials = Credentials(answer, File.ReadAllText(PathOf(KeyFile)));
-        Remember(credentials.Fingerprints);
+        var credentials = CreateCredentials(answer, File.ReadAllText(GetPath(KeyFile)));
+        SaveKnownAuthorities(credentials.Fingerprints);
         Write(AnswerFile, JsonWithoutDefaults.WriteBytes(answer));
         return credentials;
     }
@@ -60,18 +60,18 @@ internal sealed class NodeCredentialsStore(string path)
     /// Whether a CA with this fingerprint ever belonged to this node's cluster: unit files keep the token of the first
     /// start.
     /// </summary>
-    public bool HasKnown(string fingerprint) => Known().Contains(fingerprint) || Read()?.Fingerprints.Split(',').Contains(fingerprint) == true;
+    public bool HasKnown(string fingerprint) => ReadKnownAuthorities().Contains(fingerprint) || Read()?.Fingerprints.Split(',').Contains(fingerprint) == true;
 
-    private string[] Known() => File.Exists(PathOf(AuthoritiesFile)) ? File.ReadAllLines(PathOf(AuthoritiesFile)) : [];
+    private string[] ReadKnownAuthorities() => File.Exists(GetPath(AuthoritiesFile)) ? File.ReadAllLines(GetPath(AuthoritiesFile)) : [];
 
-    private void Remember(string fingerprints)
+    private void SaveKnownAuthorities(string fingerprints)
     {
-        var known = Known();
+        var known = ReadKnownAuthorities();
         if (known.Union(fingerprints.Split(',')).ToList() is var all && all.Count > known.Length)
             Write(AuthoritiesFile, Encoding.ASCII.GetBytes(string.Join('\n', all)));
     }
 
-    private static NodeCredentials Credentials(JoinResponse answer, string key)
+    private static NodeCredentials CreateCredentials(JoinResponse answer, string key)
     {
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(answer.Authorities);
@@ -85,14 +85,14 @@ internal sealed class NodeCredentialsStore(string path)
     private ECDsa OpenOrMakeKey()
     {
         var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        if (new FileInfo(PathOf(KeyFile)) is { Exists: true, Length: > 0 })
-            key.ImportFromPem(File.ReadAllText(PathOf(KeyFile)));
+        if (new FileInfo(GetPath(KeyFile)) is { Exists: true, Length: > 0 })
+            key.ImportFromPem(File.ReadAllText(GetPath(KeyFile)));
         else
             Write(KeyFile, Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()));
         return key;
     }
 
-    private void Write(string name, byte[] bytes) => DurableFile.Write(PathOf(name), bytes);
+    private void Write(string name, byte[] bytes) => DurableFile.Write(GetPath(name), bytes);
 
-    private string PathOf(string name) => System.IO.Path.Combine(Path, name);
+    private string GetPath(string name) => System.IO.Path.Combine(Path, name);
 }

@@ -26,7 +26,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     /// <exception cref="IOException">The folder cannot be read. No further pass may follow.</exception>
     public void SendPass(BinaryWriter writer, bool isFinal, CancellationToken ct)
     {
-        var settledBefore = isFinal ? long.MinValue : SettleTimes();
+        var settledBefore = isFinal ? long.MinValue : GetStableTimeCutoff();
         var (before, digest, folders) = (_sent, new FolderDigest(), new List<FileEntry>());
         _sent = new Dictionary<string, SentFile>(before.Count, StringComparer.Ordinal);
         FolderScanner.Scan(root, file =>
@@ -63,7 +63,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     /// A write through a memory mapping updates the times only if its page is clean, and on tmpfs never. Flushing makes
     /// all pages clean. On other file systems no time is trusted, and every pass reads all files.
     /// </remarks>
-    private long SettleTimes()
+    private long GetStableTimeCutoff()
     {
         Span<long> status = stackalloc long[16];
         if (LibC.GetFileSystemStatus(root.Handle, status) < 0 || !FileSystemsWithReliableTimes.Contains(status[0]))

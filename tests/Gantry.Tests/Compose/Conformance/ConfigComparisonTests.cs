@@ -12,7 +12,7 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
     [InlineData("docker_compose_1_29", 1_081)]
     public void Services_are_those_of_the_oracle(string oracle, int leastEqual)
     {
-        var (equal, found) = Compare(oracle, (ours, theirs, isCompose) => (theirs["services"] as YamlNode.Mapping)?.Entries.Select(s => (s.Key, DifferencesOf(s, ours, theirs, isCompose))) ?? []);
+        var (equal, found) = Compare(oracle, (ours, theirs, isCompose) => (theirs["services"] as YamlNode.Mapping)?.Entries.Select(s => (s.Key, GetDifferences(s, ours, theirs, isCompose))) ?? []);
 
         Check(oracle, "services", equal, leastEqual, found);
     }
@@ -51,7 +51,7 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
         {
             if (!file.Oracles.TryGetValue(oracle, out var path) || Ours(file) is not var (ours, later))
                 continue;
-            foreach (var (name, differing) in differences(ours, Parsed(File.ReadAllText(path)), isCompose))
+            foreach (var (name, differing) in differences(ours, Parse(File.ReadAllText(path)), isCompose))
             {
                 var before = found.Count;
                 foreach (var (key, values) in differing.Where(d => !IsLater(d.Key, later)))
@@ -70,10 +70,10 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
         var log = new ComposeProblemCollector();
         if (new ComposeReadPipeline(file.Bundle, log).Run("stack") is not { } stack)
             return null;
-        var errors = log.InOrder([]).Where(p => p.Severity is ProblemSeverity.Error).ToList();
+        var errors = log.ToSortedList([]).Where(p => p.Severity is ProblemSeverity.Error).ToList();
         if (!errors.TrueForAll(e => e.Code.StartsWith("unsupported_", StringComparison.Ordinal)))
             return null;
-        return (Parsed(ComposeFileWriter.Write(stack, ComposeOutputFormat.Json)), [.. errors.Where(e => e.Code == "unsupported_key").Select(e => e.Message.Split('\'')[1])]);
+        return (Parse(ComposeFileWriter.Write(stack, ComposeOutputFormat.Json)), [.. errors.Where(e => e.Code == "unsupported_key").Select(e => e.Message.Split('\'')[1])]);
     }
 
     private static bool IsLater(string key, HashSet<string> later) =>
@@ -81,9 +81,9 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
         (key is "networks.default" && later.Contains("network_mode")) ||
         (key.StartsWith("depends_on.", StringComparison.Ordinal) && later.Contains("links"));
 
-    private static IEnumerable<(string Key, string Values)> DifferencesOf(YamlMappingEntry service, YamlNode.Mapping ours, YamlNode.Mapping theirs, bool isCompose) =>
+    private static IEnumerable<(string Key, string Values)> GetDifferences(YamlMappingEntry service, YamlNode.Mapping ours, YamlNode.Mapping theirs, bool isCompose) =>
         (ours["services"] as YamlNode.Mapping)?[service.Key] is YamlNode.Mapping own
-            ? Differences(ServiceFacts.Of(ours, own, Own(isCompose)), ServiceFacts.Of(theirs, (YamlNode.Mapping)service.Value, Its(isCompose)))
+            ? Differences(ServiceFacts.Collect(ours, own, Own(isCompose)), ServiceFacts.Collect(theirs, (YamlNode.Mapping)service.Value, Its(isCompose)))
             : [("-", " is missing")];
 
     // We write what services use, the oracles write all that is declared. A network that nobody declared says nothing.
@@ -91,7 +91,7 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
     {
         foreach (var section in new[] { "networks", "volumes" })
         {
-            var (mine, others) = (ResourceFacts.Of(ours, section, Own(isCompose)), ResourceFacts.Of(theirs, section, Its(isCompose)));
+            var (mine, others) = (ResourceFacts.Collect(ours, section, Own(isCompose)), ResourceFacts.Collect(theirs, section, Its(isCompose)));
             foreach (var (name, facts) in mine.Where(m => m.Key is not "default" || others.ContainsKey(m.Key)))
                 yield return ($"{section}.{name}", others.TryGetValue(name, out var other) ? Differences(facts, other) : [("-", " is not there")]);
         }
@@ -106,5 +106,5 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
 
     private static ConfigValues Its(bool isCompose) => new(dollars: isCompose, asStack: !isCompose);
 
-    private static YamlNode.Mapping Parsed(string text) => (YamlNode.Mapping)YamlParser.Read("", text, new ComposeProblemCollector())![0];
+    private static YamlNode.Mapping Parse(string text) => (YamlNode.Mapping)YamlParser.Read("", text, new ComposeProblemCollector())![0];
 }

@@ -23,11 +23,11 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
     {
         YamlNode.Sequence list => list.Items,
         YamlNode.Scalar { Kind: not ScalarKind.Null } => [node],
-        YamlNode.Mapping map => map.Entries.Select(e => (YamlNode)YamlNode.TextAt(default, $"{e.Key}={(e.Value as YamlNode.Scalar)?.Text}")),
+        YamlNode.Mapping map => map.Entries.Select(e => (YamlNode)YamlNode.CreateText(default, $"{e.Key}={(e.Value as YamlNode.Scalar)?.Text}")),
         _ => [],
     };
 
-    public static string Joined(IEnumerable<string> words) => JsonSerializer.Serialize(words);
+    public static string Join(IEnumerable<string> words) => JsonSerializer.Serialize(words);
 
     // What every program takes when the file is silent.
     public static bool SaysNothing(string key, string value) => (key, value) switch
@@ -44,13 +44,13 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
         _ => false,
     };
 
-    public string Text(YamlNode? node) => node is YamlNode.Scalar scalar
+    public string GetText(YamlNode? node) => node is YamlNode.Scalar scalar
         ? dollars ? scalar.Text.Replace("$$", "$", StringComparison.Ordinal) : scalar.Text
         : node?.KindName ?? "nothing";
 
     public string Canonical(string key, YamlNode node)
     {
-        var text = Text(node);
+        var text = GetText(node);
         if (FreeNames.Any(n => key.StartsWith(n, StringComparison.Ordinal)))
             return text;
         var last = key[(key.LastIndexOf('.') + 1)..];
@@ -58,15 +58,15 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
             return DurationParser.Write(duration) is "0s" ? "0" : DurationParser.Write(duration);
         if (Sizes.Contains(last) && ByteSizeParser.Parse(text) is { } bytes)
             return bytes.ToString(CultureInfo.InvariantCulture);
-        return last is "cpus" && NumberParser.CpuNanos(text) is { } nanos ? nanos.ToString(CultureInfo.InvariantCulture) : text;
+        return last is "cpus" && NumberParser.ParseCpuNanos(text) is { } nanos ? nanos.ToString(CultureInfo.InvariantCulture) : text;
     }
 
     /// <summary>The name that a key of the top level stands for, without the stack's.</summary>
-    public string NameOf(YamlNode.Mapping root, string section, string key)
+    public string GetName(YamlNode.Mapping root, string section, string key)
     {
         var made = (root[section] as YamlNode.Mapping)?[key] as YamlNode.Mapping;
         var given = (made?["external"] as YamlNode.Mapping)?["name"] ?? made?["name"];
-        var name = given is YamlNode.Scalar { Text.Length: > 0 } ? Text(given) : key;
+        var name = given is YamlNode.Scalar { Text.Length: > 0 } ? GetText(given) : key;
         return name.StartsWith(OurStack, StringComparison.Ordinal) ? name[OurStack.Length..] : name;
     }
 
@@ -75,18 +75,18 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
     /// <summary>A secret or config as <c>source target mode …</c>.</summary>
     public string Grant(YamlNode.Mapping root, string section, YamlNode node, string folder)
     {
-        var key = node is YamlNode.Mapping named ? Text(named["source"]) : Text(node);
+        var key = node is YamlNode.Mapping named ? GetText(named["source"]) : GetText(node);
         var map = node as YamlNode.Mapping ?? NoMap;
-        var target = map["target"] is { IsNull: false } given ? Text(given) : key;
-        var others = map.Entries.Where(e => e.Key is not ("source" or "target")).Select(e => $"{e.Key}={(e.Key is "mode" ? Mode(Text(e.Value)) : Text(e.Value))}");
-        return string.Join(' ', others.Order(StringComparer.Ordinal).Prepend(target.StartsWith('/') ? target : folder + target).Prepend(NameOf(root, section, key)));
+        var target = map["target"] is { IsNull: false } given ? GetText(given) : key;
+        var others = map.Entries.Where(e => e.Key is not ("source" or "target")).Select(e => $"{e.Key}={(e.Key is "mode" ? Mode(GetText(e.Value)) : GetText(e.Value))}");
+        return string.Join(' ', others.Order(StringComparer.Ordinal).Prepend(target.StartsWith('/') ? target : folder + target).Prepend(GetName(root, section, key)));
     }
 
     /// <summary>A device as <c>source:target:permissions</c>.</summary>
     public string Device(YamlNode node)
     {
         var map = node as YamlNode.Mapping;
-        var parts = map is null ? Text(node).Split(':') : [.. new[] { map["source"], map["target"], map["permissions"] }.OfType<YamlNode>().Select(Text)];
+        var parts = map is null ? GetText(node).Split(':') : [.. new[] { map["source"], map["target"], map["permissions"] }.OfType<YamlNode>().Select(GetText)];
         return $"{parts[0]}:{(parts.Length > 1 ? parts[1] : parts[0])}:{(parts.Length > 2 ? parts[2] : "rwm")}";
     }
 
@@ -95,11 +95,11 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
     {
         if (node is YamlNode.Mapping map)
         {
-            string Member(string key, string otherwise) => map[key] is { IsNull: false } given ? Text(given) : otherwise;
+            string Member(string key, string otherwise) => map[key] is { IsNull: false } given ? GetText(given) : otherwise;
             return [Port(Member("host_ip", ""), Member("published", ""), Member("target", ""), Member("protocol", "tcp"), Member("mode", "ingress"))];
         }
 
-        var (text, slash) = (Text(node), Text(node).LastIndexOf('/'));
+        var (text, slash) = (GetText(node), GetText(node).LastIndexOf('/'));
         var protocol = slash < 0 ? "tcp" : text[(slash + 1)..];
         var parts = (slash < 0 ? text : text[..slash]).Split(':');
         var (ip, published) = (string.Join(':', parts.SkipLast(2)), parts.Length > 1 ? parts[^2] : "");

@@ -67,7 +67,7 @@ public sealed class CorpusTests(ITestOutputHelper output)
             {
                 var written = ComposeFileWriter.Write(accepted.Stack, format);
                 var again = ComposeReader.Read(null, new Bundle([new BundleFile(file.Path, written)], [], new Dictionary<string, string>(), []));
-                Assert.Equal(written, ComposeFileWriter.Write(again.Accepted(), format));
+                Assert.Equal(written, ComposeFileWriter.Write(again.AssertAccepted(), format));
                 Assert.Equal([], again.Problems().Select(p => p.Code).Except(accepted.Warnings.Select(w => w.Code)).Except(["unused", "bad_image"]));
             }
         }

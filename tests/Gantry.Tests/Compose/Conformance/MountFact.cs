@@ -7,14 +7,14 @@ namespace Gantry.Tests.Compose.Conformance;
 internal sealed class MountFact(YamlNode.Mapping root, ConfigValues values)
 {
     /// <param name="kind">What a path alone is: under <c>volumes</c> a volume without a name, under <c>tmpfs</c> a tmpfs.</param>
-    public (string Target, string Fact) Of(YamlNode node, string kind) => node is YamlNode.Mapping map ? OfLong(map) : OfShort(values.Text(node), kind);
+    public (string Target, string Fact) Parse(YamlNode node, string kind) => node is YamlNode.Mapping map ? ParseLong(map) : ParseShort(values.GetText(node), kind);
 
-    private (string Target, string Fact) OfLong(YamlNode.Mapping mount)
+    private (string Target, string Fact) ParseLong(YamlNode.Mapping mount)
     {
-        var type = values.Text(mount["type"]);
-        var source = mount["source"] is { IsNull: false } given ? values.Text(given) : "";
+        var type = values.GetText(mount["type"]);
+        var source = mount["source"] is { IsNull: false } given ? values.GetText(given) : "";
         var options = new List<string>();
-        if (mount["read_only"] is { } readOnly && values.Text(readOnly) is "true")
+        if (mount["read_only"] is { } readOnly && values.GetText(readOnly) is "true")
             options.Add("ro");
         foreach (var section in new[] { "bind", "volume", "tmpfs" })
         {
@@ -27,10 +27,10 @@ internal sealed class MountFact(YamlNode.Mapping root, ConfigValues values)
             }
         }
 
-        return (PathNormalizer.Clean(values.Text(mount["target"])), Fact(type, source, options));
+        return (PathNormalizer.Clean(values.GetText(mount["target"])), Fact(type, source, options));
     }
 
-    private (string Target, string Fact) OfShort(string text, string kind)
+    private (string Target, string Fact) ParseShort(string text, string kind)
     {
         var fields = text.Split(':', 3);
         if (kind == "tmpfs" || fields.Length == 1)
@@ -58,7 +58,7 @@ internal sealed class MountFact(YamlNode.Mapping root, ConfigValues values)
 
     private string Fact(string type, string source, IEnumerable<string> options)
     {
-        var from = type == "volume" && source.Length > 0 ? values.NameOf(root, "volumes", source) : source.Length > 0 ? PathNormalizer.Clean(source) : "";
+        var from = type == "volume" && source.Length > 0 ? values.GetName(root, "volumes", source) : source.Length > 0 ? PathNormalizer.Clean(source) : "";
         return string.Join(' ', new[] { type, from }.Concat(options.Where(o => o.Length > 0).Order(StringComparer.Ordinal)).Where(p => p.Length > 0));
     }
 }

@@ -6,10 +6,10 @@ namespace Gantry.Tests.Compose.Conformance;
 internal static class ResourceFacts
 {
     /// <returns>Facts by key, by the name without the stack's.</returns>
-    public static Dictionary<string, SortedDictionary<string, string>> Of(YamlNode.Mapping root, string section, ConfigValues values) =>
+    public static Dictionary<string, SortedDictionary<string, string>> Collect(YamlNode.Mapping root, string section, ConfigValues values) =>
         (root[section] as YamlNode.Mapping)?.Entries
-            .DistinctBy(e => values.NameOf(root, section, e.Key))
-            .ToDictionary(e => values.NameOf(root, section, e.Key), e => Facts(e.Value, values)) ?? [];
+            .DistinctBy(e => values.GetName(root, section, e.Key))
+            .ToDictionary(e => values.GetName(root, section, e.Key), e => Facts(e.Value, values)) ?? [];
 
     private static SortedDictionary<string, string> Facts(YamlNode node, ConfigValues values)
     {
@@ -31,9 +31,9 @@ internal static class ResourceFacts
     {
         YamlNode.Mapping map => map.Entries.SelectMany(e => Leaves($"{key}.{e.Key}", e.Value, values)),
         YamlNode.Sequence list when key.EndsWith("labels", StringComparison.Ordinal) =>
-            list.Items.Select(values.Text).Select(t => ($"{key}.{t.Split('=')[0]}", t.Contains('=') ? t[(t.IndexOf('=') + 1)..] : "")),
+            list.Items.Select(values.GetText).Select(t => ($"{key}.{t.Split('=')[0]}", t.Contains('=') ? t[(t.IndexOf('=') + 1)..] : "")),
         YamlNode.Sequence list => list.Items.SelectMany((item, i) => Leaves($"{key}[{i}]", item, values)),
         { IsNull: true } => [],
-        _ => [(key, values.Text(node))],
+        _ => [(key, values.GetText(node))],
     };
 }

@@ -30,7 +30,7 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
 
     private readonly SortedDictionary<string, string> _facts = new(StringComparer.Ordinal);
 
-    public static SortedDictionary<string, string> Of(YamlNode.Mapping root, YamlNode.Mapping service, ConfigValues values)
+    public static SortedDictionary<string, string> Collect(YamlNode.Mapping root, YamlNode.Mapping service, ConfigValues values)
     {
         var facts = new ServiceFacts(root, values);
         facts.Read(service);
@@ -42,8 +42,8 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
         foreach (var entry in service.Entries.Where(e => !Elsewhere.Contains(e.Key) && !e.Key.StartsWith("x-", StringComparison.Ordinal)))
             Put(entry.Key, entry.Value);
 
-        Words("command", service["command"]);
-        Words("entrypoint", service["entrypoint"]);
+        AddWords("command", service["command"]);
+        AddWords("entrypoint", service["entrypoint"]);
         ReadHealth(service["healthcheck"] as YamlNode.Mapping);
         ReadDeploy(service, service["deploy"] as YamlNode.Mapping ?? ConfigValues.NoMap);
         ReadLogging(service["logging"] as YamlNode.Mapping);
@@ -52,11 +52,11 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
         Set("ports", ConfigValues.Items(service["ports"]).SelectMany(values.Ports));
         Set("secrets", ConfigValues.Items(service["secrets"]).Select(s => values.Grant(root, "secrets", s, "/run/secrets/")));
         Set("configs", ConfigValues.Items(service["configs"]).Select(c => values.Grant(root, "configs", c, "/")));
-        Set("extra_hosts", ConfigValues.Items(service["extra_hosts"]).Select(h => values.Text(h).Contains('=') ? values.Text(h) : Replaced(values.Text(h))));
+        Set("extra_hosts", ConfigValues.Items(service["extra_hosts"]).Select(h => values.GetText(h).Contains('=') ? values.GetText(h) : NormalizeHost(values.GetText(h))));
         Set("devices", ConfigValues.Items(service["devices"]).Select(values.Device));
-        Set("links", ConfigValues.Items(service["links"]).Select(values.Text).Select(l => l.Contains(':') ? l : $"{l}:{l}"));
+        Set("links", ConfigValues.Items(service["links"]).Select(values.GetText).Select(l => l.Contains(':') ? l : $"{l}:{l}"));
         foreach (var key in Names)
-            Set(key, ConfigValues.Items(service[key]).Select(values.Text).Where(t => t.Length > 0));
+            Set(key, ConfigValues.Items(service[key]).Select(values.GetText).Where(t => t.Length > 0));
         ReadDependencies(service);
         ReadUlimits(service["ulimits"] as YamlNode.Mapping);
     }
@@ -67,7 +67,7 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
         {
             foreach (var mount in ConfigValues.Items(service[key]))
             {
-                var (target, fact) = new MountFact(root, values).Of(mount, kind);
+                var (target, fact) = new MountFact(root, values).Parse(mount, kind);
                 _facts[$"volumes.{target}"] = fact;
             }
         }
@@ -77,34 +77,34 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
     {
         // A link waits for its service too, and so does who shares a namespace with it (compose-go, normalize.go).
         const string shared = "service:";
-        var sharing = Namespaces.Select(k => values.Text(service[k])).Where(t => t.StartsWith(shared, StringComparison.Ordinal)).Select(t => t[shared.Length..]);
-        foreach (var link in ConfigValues.Items(service["links"]).Select(values.Text).Concat(sharing))
+        var sharing = Namespaces.Select(k => values.GetText(service[k])).Where(t => t.StartsWith(shared, StringComparison.Ordinal)).Select(t => t[shared.Length..]);
+        foreach (var link in ConfigValues.Items(service["links"]).Select(values.GetText).Concat(sharing))
             _facts[$"depends_on.{link.Split(':')[0]}"] = "service_started";
         foreach (var (name, at) in Named(service["depends_on"]))
-            _facts[$"depends_on.{name}"] = at is YamlNode.Mapping map && map["condition"] is { } condition ? values.Text(condition) : "service_started";
+            _facts[$"depends_on.{name}"] = at is YamlNode.Mapping map && map["condition"] is { } condition ? values.GetText(condition) : "service_started";
     }
 
     private void ReadUlimits(YamlNode.Mapping? limits)
     {
         foreach (var limit in limits?.Entries ?? [])
-            _facts[$"ulimits.{limit.Key}"] = limit.Value is YamlNode.Mapping pair ? $"{values.Text(pair["soft"])} {values.Text(pair["hard"])}" : $"{values.Text(limit.Value)} {values.Text(limit.Value)}";
+            _facts[$"ulimits.{limit.Key}"] = limit.Value is YamlNode.Mapping pair ? $"{values.GetText(pair["soft"])} {values.GetText(pair["hard"])}" : $"{values.GetText(limit.Value)} {values.GetText(limit.Value)}";
     }
 
-    private static string Replaced(string host) => host.IndexOf(':') is > 0 and var colon ? $"{host[..colon]}={host[(colon + 1)..]}" : host;
+    private static string NormalizeHost(string host) => host.IndexOf(':') is > 0 and var colon ? $"{host[..colon]}={host[(colon + 1)..]}" : host;
 
     private void ReadHealth(YamlNode.Mapping? health)
     {
         if (health is null)
             return;
-        var words = health["test"] is YamlNode.Scalar text ? ["CMD-SHELL", values.Text(text)] : ConfigValues.Items(health["test"]).Select(values.Text).ToList();
-        if (words is ["NONE"] || (health["disable"] is { } disable && values.Text(disable) == "true"))
+        var words = health["test"] is YamlNode.Scalar text ? ["CMD-SHELL", values.GetText(text)] : ConfigValues.Items(health["test"]).Select(values.GetText).ToList();
+        if (words is ["NONE"] || (health["disable"] is { } disable && values.GetText(disable) == "true"))
         {
             _facts["healthcheck"] = "none";
             return;
         }
 
         if (words.Count > 0)
-            _facts["healthcheck.test"] = ConfigValues.Joined(words);
+            _facts["healthcheck.test"] = ConfigValues.Join(words);
         foreach (var entry in health.Entries.Where(e => e.Key is not ("test" or "disable")))
             Put($"healthcheck.{entry.Key}", entry.Value);
     }
@@ -122,10 +122,10 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
                 Put($"deploy.resources.{place}", given);
         }
 
-        var mode = deploy["mode"] is { IsNull: false } written ? values.Text(written) : "replicated";
+        var mode = deploy["mode"] is { IsNull: false } written ? values.GetText(written) : "replicated";
         _facts["deploy.mode"] = mode;
         if (!mode.StartsWith("global", StringComparison.Ordinal))
-            _facts["deploy.replicas"] = (deploy["replicas"] ?? service["scale"]) is { IsNull: false } count ? values.Text(count) : "1";
+            _facts["deploy.replicas"] = (deploy["replicas"] ?? service["scale"]) is { IsNull: false } count ? values.GetText(count) : "1";
         ReadPlacement(deploy["placement"] as YamlNode.Mapping ?? ConfigValues.NoMap);
         _facts["restart"] = Restart(service["restart"], deploy["restart_policy"] as YamlNode.Mapping);
     }
@@ -134,21 +134,21 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
     {
         foreach (var entry in placement.Entries.Where(e => e.Key is not "preferences"))
             Put($"deploy.placement.{entry.Key}", entry.Value);
-        var preferences = ConfigValues.Items(placement["preferences"]).Select(p => values.Text((p as YamlNode.Mapping)?["spread"])).ToList();
+        var preferences = ConfigValues.Items(placement["preferences"]).Select(p => values.GetText((p as YamlNode.Mapping)?["spread"])).ToList();
         if (preferences.Count > 0)
-            _facts["deploy.placement.preferences"] = ConfigValues.Joined(preferences);
+            _facts["deploy.placement.preferences"] = ConfigValues.Join(preferences);
     }
 
     private string Restart(YamlNode? restart, YamlNode.Mapping? policy)
     {
         if (policy is null)
         {
-            var word = restart is null or { IsNull: true } ? "always" : values.Text(restart);
+            var word = restart is null or { IsNull: true } ? "always" : values.GetText(restart);
             var attempts = word.StartsWith("on-failure:", StringComparison.Ordinal) ? $" {word["on-failure:".Length..]}" : "";
             return word switch { "always" or "unless-stopped" => "any", "no" or "false" => "none", _ => "on-failure" + attempts };
         }
 
-        var parts = new List<string> { policy["condition"] is { IsNull: false } condition ? values.Text(condition) : "any" };
+        var parts = new List<string> { policy["condition"] is { IsNull: false } condition ? values.GetText(condition) : "any" };
         foreach (var key in new[] { "max_attempts", "delay", "window" })
         {
             if (policy[key] is { IsNull: false } value && values.Canonical(key, value) is not "0" and var amount)
@@ -160,8 +160,8 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
 
     private void ReadLogging(YamlNode.Mapping? logging)
     {
-        var driver = logging?["driver"] is { IsNull: false } named ? values.Text(named) : "json-file";
-        var options = (logging?["options"] as YamlNode.Mapping)?.Entries.ToDictionary(o => o.Key, o => values.Text(o.Value));
+        var driver = logging?["driver"] is { IsNull: false } named ? values.GetText(named) : "json-file";
+        var options = (logging?["options"] as YamlNode.Mapping)?.Entries.ToDictionary(o => o.Key, o => values.GetText(o.Value));
         _facts["logging"] = driver;
         foreach (var (key, value) in options ?? (logging is null ? DefaultOptions : []))
             _facts[$"logging.{key}"] = value;
@@ -173,10 +173,10 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
             return;
         var named = Named(service["networks"]).ToList();
         if (named.Count == 0)
-            _facts[$"networks.{values.NameOf(root, "networks", "default")}"] = "";
+            _facts[$"networks.{values.GetName(root, "networks", "default")}"] = "";
         foreach (var (key, node) in named)
         {
-            var name = values.NameOf(root, "networks", key);
+            var name = values.GetName(root, "networks", key);
             _facts[$"networks.{name}"] = "";
             foreach (var entry in (node as YamlNode.Mapping)?.Entries ?? [])
                 Put($"networks.{name}.{entry.Key}", entry.Value);
@@ -185,21 +185,21 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
 
     private IEnumerable<(string Name, YamlNode? Node)> Named(YamlNode? node) => node is YamlNode.Mapping map
         ? map.Entries.Select(e => (e.Key, (YamlNode?)e.Value))
-        : ConfigValues.Items(node).Select(i => (values.Text(i), (YamlNode?)null));
+        : ConfigValues.Items(node).Select(i => (values.GetText(i), (YamlNode?)null));
 
-    private void Words(string key, YamlNode? node)
+    private void AddWords(string key, YamlNode? node)
     {
         if (node is null or { IsNull: true })
             return;
-        var words = node is YamlNode.Scalar text ? ShellWordSplitter.Split(values.Text(text)) ?? ["unclosed quote"] : ConfigValues.Items(node).Select(values.Text);
-        _facts[key] = ConfigValues.Joined(words);
+        var words = node is YamlNode.Scalar text ? ShellWordSplitter.Split(values.GetText(text)) ?? ["unclosed quote"] : ConfigValues.Items(node).Select(values.GetText);
+        _facts[key] = ConfigValues.Join(words);
     }
 
     private void Set(string key, IEnumerable<string> values)
     {
         var sorted = values.Distinct().Order(StringComparer.Ordinal).ToList();
         if (sorted.Count > 0)
-            _facts[key] = ConfigValues.Joined(sorted);
+            _facts[key] = ConfigValues.Join(sorted);
     }
 
     private void Put(string key, YamlNode node)
@@ -211,11 +211,11 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
                     Put($"{key}.{entry.Key}", entry.Value);
                 break;
             case YamlNode.Sequence labels when key.EndsWith("labels", StringComparison.Ordinal):
-                foreach (var label in labels.Items.Select(values.Text))
+                foreach (var label in labels.Items.Select(values.GetText))
                     _facts[$"{key}.{label.Split('=')[0]}"] = label.Contains('=') ? label[(label.IndexOf('=') + 1)..] : "";
                 break;
             case YamlNode.Sequence list when list.Items.All(i => i is YamlNode.Scalar):
-                Set(key, list.Items.Select(values.Text));
+                Set(key, list.Items.Select(values.GetText));
                 break;
             case YamlNode.Sequence list:
                 for (var i = 0; i < list.Items.Count; i++)

@@ -27,11 +27,11 @@ internal sealed record UpstreamExpectation(string Test, string Texts, Bundle Bun
 
         var options = words.Skip(3).ToList();
         var others = options.Where(o => o.Contains('@')).Select(o => o.Split('@')).Select(o => new BundleFile(o[0], own[Number(o[1])]));
-        var inline = Of(lines, FilePrefix).Select(l => l.Split(' ', 2)).Select(l => new BundleFile(l[0], l[1].Replace("\\n", "\n", StringComparison.Ordinal)));
-        var over = Of(lines, OverPrefix).Select(l => new BundleFile("over.yaml", l));
+        var inline = FilterByPrefix(lines, FilePrefix).Select(l => l.Split(' ', 2)).Select(l => new BundleFile(l[0], l[1].Replace("\\n", "\n", StringComparison.Ordinal)));
+        var over = FilterByPrefix(lines, OverPrefix).Select(l => new BundleFile("over.yaml", l));
         var variables = options.Where(o => !o.Contains('@')).Select(o => o.Split('=', 2)).ToDictionary(o => o[0], o => o[1]);
         var written = variables.Remove(Printed, out var printed) ? [.. own.Select(t => t.Replace(Printed, printed, StringComparison.Ordinal))] : own;
-        var bundle = BundleOf(written, words[2]);
+        var bundle = CreateBundle(written, words[2]);
         return new UpstreamExpectation(
             test,
             words[2],
@@ -40,10 +40,10 @@ internal sealed record UpstreamExpectation(string Test, string Texts, Bundle Bun
     }
 
     /// <param name="numbers"><c>0</c>, or <c>0+1</c> for several.</param>
-    public static Bundle BundleOf(IReadOnlyList<string> texts, string numbers) =>
+    public static Bundle CreateBundle(IReadOnlyList<string> texts, string numbers) =>
         ComposeText.Bundle("") with { ComposeFiles = [.. numbers.Split('+').Select(n => new BundleFile($"compose{n}.yaml", texts[Number(n)]))], Profiles = ["*"] };
 
-    private static IEnumerable<string> Of(IEnumerable<string> lines, string prefix) =>
+    private static IEnumerable<string> FilterByPrefix(IEnumerable<string> lines, string prefix) =>
         lines.Where(l => l.StartsWith(prefix, StringComparison.Ordinal)).Select(l => l[prefix.Length..]);
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);

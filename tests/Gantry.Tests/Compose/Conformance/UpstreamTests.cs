@@ -28,7 +28,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
     {
         var cases = Texts();
         var wrong = new List<string>();
-        var paragraphs = File.ReadAllText(Beside("upstream.txt")).Split("\n\n").Where(p => !p.StartsWith('#') && p.Length > 0).ToList();
+        var paragraphs = File.ReadAllText(GetSiblingPath("upstream.txt")).Split("\n\n").Where(p => !p.StartsWith('#') && p.Length > 0).ToList();
         foreach (var expectation in paragraphs.Select(p => UpstreamExpectation.Parse(p, cases)))
             wrong.AddRange(Wrong(expectation, cases).Select(w => $"{expectation.Test} {expectation.Texts}: {w}"));
 
@@ -41,9 +41,9 @@ public sealed class UpstreamTests(ITestOutputHelper output)
     public void Every_case_is_asked_for_its_result()
     {
         var cases = Texts().Keys.ToList();
-        var expected = Expected().Select(CaseOf).Where(c => cases.Contains(c)).ToHashSet();
+        var expected = ReadExpected().Select(GetCase).Where(c => cases.Contains(c)).ToHashSet();
         var byHand = cases.Where(IsByHand).ToHashSet();
-        var refused = ReasonedList.Read("upstream-refused.txt").Keys.Select(CaseOf).Except(expected).ToHashSet();
+        var refused = ReasonedList.Read("upstream-refused.txt").Keys.Select(GetCase).Except(expected).ToHashSet();
 
         var silent = cases.Except(expected).Except(byHand).Except(refused).Order(StringComparer.Ordinal).ToList();
 
@@ -59,7 +59,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
     [Fact]
     public void Texts_are_read_and_refused_as_compose_go_does()
     {
-        var expected = Expected().ToHashSet();
+        var expected = ReadExpected().ToHashSet();
         var found = new List<string>();
         var read = 0;
         foreach (var (test, texts) in Texts().Where(t => !IsByHand(t.Key)))
@@ -69,7 +69,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
                 if (!IsComposeText(texts[i]) || expected.Contains($"{test} {i}"))
                     continue;
                 read++;
-                found.AddRange(Errors(UpstreamExpectation.BundleOf(texts, $"{i}")).Select(e => $"{test} {i} {e.Code}").Distinct());
+                found.AddRange(Errors(UpstreamExpectation.CreateBundle(texts, $"{i}")).Select(e => $"{test} {i} {e.Code}").Distinct());
             }
         }
 
@@ -78,12 +78,12 @@ public sealed class UpstreamTests(ITestOutputHelper output)
     }
 
     // By `file test number`: those that upstream.txt says more of.
-    private static IEnumerable<string> Expected() => File.ReadAllText(Beside("upstream.txt")).Split("\n\n")
+    private static IEnumerable<string> ReadExpected() => File.ReadAllText(GetSiblingPath("upstream.txt")).Split("\n\n")
         .Select(p => p.Split('\n')[0].Split(' '))
         .Where(w => w.Length > 2 && w[0] != "#")
         .SelectMany(w => w[2].Split('+').Select(n => $"{w[0]} {w[1]} {n}"));
 
-    private static string CaseOf(string entry) => string.Join(' ', entry.Split(' ').Take(2));
+    private static string GetCase(string entry) => string.Join(' ', entry.Split(' ').Take(2));
 
     private static bool IsByHand(string test) => ByHand.Any(h => test.StartsWith(h, StringComparison.Ordinal));
 
@@ -96,7 +96,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
             var problem = words switch
             {
                 ["refused", var code] => errors.Contains(code) ? null : $"is not refused with {code} but with {string.Join(", ", errors)}",
-                ["same", "as", var other] => Same(expectation.Bundle, UpstreamExpectation.BundleOf(cases[expectation.Test], other)),
+                ["same", "as", var other] => Same(expectation.Bundle, UpstreamExpectation.CreateBundle(cases[expectation.Test], other)),
                 _ when errors.Count > 0 => $"is refused with {string.Join(", ", errors)}",
                 [var place, "absent"] => At(Config(expectation.Bundle), place) is { } there ? $"{place} is {there.ToJsonString()}" : null,
                 [var place, "=", var json] => At(Config(expectation.Bundle), place) is var value && JsonNode.DeepEquals(value, JsonNode.Parse(json)) ? null : $"{place} is {value?.ToJsonString() ?? "absent"}, not {json}",
@@ -138,5 +138,5 @@ public sealed class UpstreamTests(ITestOutputHelper output)
             .ToDictionary(c => $"{c.GetProperty("source")} {c.GetProperty("test")}", c => (IReadOnlyList<string>)[.. c.GetProperty("yaml").EnumerateArray().Select(y => y.GetString()!)]);
     }
 
-    private static string Beside(string name, [CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, name);
+    private static string GetSiblingPath(string name, [CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, name);
 }

@@ -224,7 +224,7 @@ public sealed class UpstreamValueTests
     public void Volumes(string written, string? expected)
     {
         var log = new ComposeProblemCollector();
-        var list = new YamlNode.Sequence(default, [YamlNode.TextAt(default, written)]);
+        var list = new YamlNode.Sequence(default, [YamlNode.CreateText(default, written)]);
 
         var volume = ((YamlNode.Sequence)VolumeNormalizer.ToLong(new YamlValue(list, "volumes", log))).Items.OfType<YamlNode.Mapping>().FirstOrDefault();
 

@@ -33,20 +33,20 @@ internal static class ResourceRows
         new("devices", "host", "devices: ['/dev/fuse:/dev/mine:r']", "{{range .HostConfig.Devices}}{{.PathOnHost}}:{{.PathInContainer}}:{{.CgroupPermissions}}{{end}}", "/dev/fuse:/dev/mine:r"),
         new("devices[].source devices[].target devices[].permissions", "open", "devices: [{source: /dev/fuse, target: /dev/other, permissions: r}]", "$ stat -c '%F %T' /dev/other; (: >/dev/other) 2>&1 | grep -o 'not permitted'", "character special file e5\nnot permitted"),
         new("device_cgroup_rules", "host", "device_cgroup_rules: ['c 10:200 rw']", "{{json .HostConfig.DeviceCgroupRules}}", "[\"c 10:200 rw\"]"),
-        new("pid", "host", "pid: host", In("pid"), "same"),
-        new("uts", "host", "uts: host", In("uts"), "same"),
+        new("pid", "host", "pid: host", FormatForKind("pid"), "same"),
+        new("uts", "host", "uts: host", FormatForKind("uts"), "same"),
         new("userns_mode", "host", "userns_mode: host", "{{.HostConfig.UsernsMode}}", "host"),
         new("userns_mode", "alone", "userns_mode: private", "{{.HostConfig.UsernsMode}}", "private"),
         new("cgroup", "host", "cgroup: private", "{{.HostConfig.CgroupnsMode}}", "private"),
-        new("cgroup", "open", "cgroup: host", In("cgroup"), "same"),
+        new("cgroup", "open", "cgroup: host", FormatForKind("cgroup"), "same"),
         new("network_mode", "joined", "network_mode: service:anchor\nFILE services: {anchor: {image: 'busybox:1.36', stop_signal: SIGKILL, hostname: the-anchor, volumes: [/kept], command: [sh, -c, 'echo in-memory > /dev/shm/mark; echo on-disk > /kept/mark; exec sleep 4321']}}", "$ hostname", "the-anchor"),
         new("ipc", "joined", "ipc: service:anchor", "$ cat /dev/shm/mark", "in-memory"),
         new("pid", "joined", "pid: service:anchor", "$ ps | grep -c '[s]leep 4321'", "1"),
         new("volumes_from", "joined", "volumes_from: [anchor]", "$ cat /kept/mark", "on-disk"),
         new("ipc", "host", "ipc: shareable", "{{.HostConfig.IpcMode}}", "shareable"),
-        new("ipc", "alone", "ipc: host", In("ipc"), "same"),
+        new("ipc", "alone", "ipc: host", FormatForKind("ipc"), "same"),
         new("ipc", "open", "ipc: none", "$ test -d /dev/shm || echo none", "none"),
     ];
 
-    private static string In(string kind) => Same.Replace("{0}", kind, StringComparison.Ordinal);
+    private static string FormatForKind(string kind) => Same.Replace("{0}", kind, StringComparison.Ordinal);
 }

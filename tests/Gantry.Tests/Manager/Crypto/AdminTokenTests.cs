@@ -6,7 +6,7 @@ public sealed class AdminTokenTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-token-");
 
-    private EncryptionKeyStore Keys => EncryptionKeyStore.In(_folder.FullName);
+    private EncryptionKeyStore Keys => EncryptionKeyStore.FromDataDirectory(_folder.FullName);
 
     public void Dispose() => _folder.Delete(recursive: true);
 
@@ -27,7 +27,7 @@ public sealed class AdminTokenTests : IDisposable
     public void A_token_that_was_kept_opens_at_every_start_and_is_told_at_none()
     {
         var first = AdminToken.Open(Keys);
-        first.Keep();
+        first.Save();
 
         var next = AdminToken.Open(Keys);
 

@@ -103,10 +103,10 @@ public sealed class ClusterCaFilesTests : IDisposable
     private static string Fingerprint(string pem)
     {
         using var certificate = X509Certificate2.CreateFromPem(pem);
-        return ClusterCaKeys.FingerprintOf(certificate);
+        return ClusterCaKeys.GetFingerprint(certificate);
     }
 
-    private ClusterCertificateAuthority Open() => ClusterCertificateAuthority.Open(EncryptionKeyStore.In(_data.FullName), Now);
+    private ClusterCertificateAuthority Open() => ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(_data.FullName), Now);
 
     private Dictionary<string, string> Files() => Directory.GetFiles(Folder).ToDictionary(f => Path.GetFileName(f), File.ReadAllText);
 

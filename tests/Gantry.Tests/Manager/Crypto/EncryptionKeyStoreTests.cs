@@ -7,51 +7,51 @@ public sealed class EncryptionKeyStoreTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-keys-");
 
-    private EncryptionKeyStore Keys => EncryptionKeyStore.In(_folder.FullName);
+    private EncryptionKeyStore Keys => EncryptionKeyStore.FromDataDirectory(_folder.FullName);
 
     private IEnumerable<string> Files => Directory.EnumerateFiles(Keys.Path).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal);
 
     [Fact]
     public void A_passphrase_is_needed_from_then_on_until_it_is_removed()
     {
-        var box = Keys.MakeBox();
+        var box = Keys.CreateKeys();
         var value = box.Seal("value"u8);
         Keys.SetPassphrase(box, "open sesame");
 
         Assert.Equal(["protected.key"], Files);
-        Assert.Null(Keys.FindBox("open"));
-        var opened = Keys.FindBox("open sesame")!;
+        Assert.Null(Keys.FindCipher("open"));
+        var opened = Keys.FindCipher("open sesame")!;
         Assert.Equal("value"u8, opened.Open(value));
 
         Keys.RemovePassphrase(opened);
         Assert.Equal(["data.key", "master.key"], Files);
-        Assert.Equal("value"u8, Keys.FindBox()!.Open(value));
+        Assert.Equal("value"u8, Keys.FindCipher()!.Open(value));
     }
 
     [Fact]
     public void A_new_data_key_is_protected_too()
     {
-        var box = Keys.MakeBox();
+        var box = Keys.CreateKeys();
         Keys.SetPassphrase(box, "open sesame");
 
         box.AddKey();
         box.DropOldKeys();
 
         Assert.Equal(["protected.key"], Files);
-        Assert.Equal("value"u8, Keys.FindBox("open sesame")!.Open(box.Seal("value"u8)));
+        Assert.Equal("value"u8, Keys.FindCipher("open sesame")!.Open(box.Seal("value"u8)));
     }
 
     [Fact]
     public void What_a_crash_left_beside_the_protected_keys_goes_at_the_next_start()
     {
-        var box = Keys.MakeBox();
+        var box = Keys.CreateKeys();
         var left = Directory.EnumerateFiles(Keys.Path).ToDictionary(f => f, File.ReadAllBytes);
         Keys.SetPassphrase(box, "open sesame");
         foreach (var (path, bytes) in left)
             File.WriteAllBytes(path, bytes);
 
         Assert.True(Keys.HasPassphrase);
-        Assert.NotNull(Keys.FindBox("open sesame"));
+        Assert.NotNull(Keys.FindCipher("open sesame"));
 
         Assert.Equal(["protected.key"], Files);
     }
@@ -59,14 +59,14 @@ public sealed class EncryptionKeyStoreTests : IDisposable
     [Fact]
     public void Locked_secrets_are_neither_read_nor_written_until_they_are_unlocked()
     {
-        var box = DataKeyCipher.Locked();
+        var box = DataKeyCipher.CreateLocked();
         Assert.Throws<SecretsLockedException>(() => box.Seal("value"u8));
         Assert.Throws<SecretsLockedException>(() => box.Open(new DataKeyCipher(new byte[32]).Seal("value"u8)));
 
-        box.Unlock(Keys.MakeBox());
+        box.Unlock(Keys.CreateKeys());
 
         Assert.False(box.IsLocked);
-        Assert.Equal("value"u8, Keys.FindBox()!.Open(box.Seal("value"u8)));
+        Assert.Equal("value"u8, Keys.FindCipher()!.Open(box.Seal("value"u8)));
     }
 
     public void Dispose() => _folder.Delete(recursive: true);

@@ -42,7 +42,7 @@ public sealed class LoginRateLimiterTests
         for (var i = 0; i < 100; i++)
         {
             Assert.Null(limits.Begin(IPAddress.Loopback, "ana"));
-            limits.Succeed(IPAddress.Loopback, "ana");
+            limits.RecordSuccess(IPAddress.Loopback, "ana");
         }
     }
 }

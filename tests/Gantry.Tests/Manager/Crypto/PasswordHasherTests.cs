@@ -8,7 +8,7 @@ public sealed class PasswordHasherTests
     [Fact]
     public void A_password_is_hashed_slowly_and_differently_each_time()
     {
-        var (one, other) = (PasswordHasher.Of("correct horse"), PasswordHasher.Of("correct horse"));
+        var (one, other) = (PasswordHasher.Hash("correct horse"), PasswordHasher.Hash("correct horse"));
 
         Assert.StartsWith("pbkdf2-sha256:600000:", one, StringComparison.Ordinal);
         Assert.NotEqual(one, other);

@@ -25,7 +25,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.In(_folder.FullName), _time.GetUtcNow());
+        _authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName), _time.GetUtcNow());
         var certificate = new ServerCertificateProvider(_authority, ["localhost"], [IPAddress.Loopback], _time);
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -43,11 +43,11 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     [Fact]
     public async Task Connections_see_one_certificate_until_two_thirds_of_its_life_are_over_and_then_a_new_one()
     {
-        var first = await ShownAsync();
+        var first = await FetchCertificateAsync();
         _time.Advance(TimeSpan.FromDays(59));
-        var later = await ShownAsync();
+        var later = await FetchCertificateAsync();
         _time.Advance(TimeSpan.FromDays(2));
-        var renewed = await ShownAsync();
+        var renewed = await FetchCertificateAsync();
 
         Assert.Equal(first.SerialNumber, later.SerialNumber);
         Assert.NotEqual(first.SerialNumber, renewed.SerialNumber);
@@ -60,7 +60,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
         var serials = new HashSet<string>();
         for (var month = 0; month < 48; month++)
         {
-            serials.Add((await ShownAsync()).SerialNumber);
+            serials.Add((await FetchCertificateAsync()).SerialNumber);
             _time.Advance(TimeSpan.FromDays(30));
         }
 
@@ -71,11 +71,11 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     public async Task A_clock_that_was_set_back_gets_a_certificate_of_its_own_time()
     {
         _time.Advance(TimeSpan.FromDays(30));
-        await ShownAsync();
+        await FetchCertificateAsync();
 
         _time.Advance(-TimeSpan.FromDays(20));
 
-        await ShownAsync();
+        await FetchCertificateAsync();
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     {
         // Its first word by hand, since the machine's own library may not speak it any more: version 3.2 is TLS 1.1.
         const string hello = "160301003f0100003b03020000000000000000000000000000000000000000000000000000000000000000000004c00900ff0100000e000a000400020017000b00020100";
-        var answer = await AnsweredAsync(Convert.FromHexString(hello));
+        var answer = await ExchangeAsync(Convert.FromHexString(hello));
 
         const byte alert = 21, protocolVersion = 70;
         Assert.Equal((alert, protocolVersion), (answer[0], answer[6]));
@@ -101,10 +101,10 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
 
     [Fact]
     public async Task A_client_without_TLS_gets_no_answer() =>
-        Assert.DoesNotContain("HTTP/", Encoding.ASCII.GetString(await AnsweredAsync("GET /v1/ready HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray())), StringComparison.Ordinal);
+        Assert.DoesNotContain("HTTP/", Encoding.ASCII.GetString(await ExchangeAsync("GET /v1/ready HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray())), StringComparison.Ordinal);
 
     /// <returns>All that the listener says before it closes.</returns>
-    private async Task<byte[]> AnsweredAsync(byte[] said)
+    private async Task<byte[]> ExchangeAsync(byte[] said)
     {
         using var socket = new TcpClient();
         await socket.ConnectAsync(IPAddress.Loopback, new Uri(_listener.Urls.Single()).Port, Ct);
@@ -123,7 +123,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     }
 
     /// <summary>Connects as a client that trusts the cluster's authority alone, at the time of the test's clock.</summary>
-    private async Task<X509Certificate2> ShownAsync()
+    private async Task<X509Certificate2> FetchCertificateAsync()
     {
         using var authority = X509Certificate2.CreateFromPem(_authority.CertificatePem);
         using var socket = new TcpClient();

@@ -18,7 +18,7 @@ namespace Gantry.Tests.Manager.Dispatch;
 public sealed class HeartbeatChangeTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();
-    private readonly NodeId _node = IdGenerator.Seeded(1).NextNode();
+    private readonly NodeId _node = IdGenerator.CreateSeeded(1).CreateNodeId();
     private readonly NodeHeartbeatTracker _pulse;
     private readonly HeartbeatMonitor _silence;
     private StateStore _store = null!;
@@ -37,9 +37,9 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(3), _time, NullLogger<StateStore>.Instance, Ct);
+        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(3), _time, NullLogger<StateStore>.Instance, Ct);
         var folder = Directory.CreateTempSubdirectory("gantry-");
-        var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.In(folder.FullName), _time.GetUtcNow());
+        var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(folder.FullName), _time.GetUtcNow());
         folder.Delete(recursive: true);
         _inbox = new TaskStatusInbox(_store, _time, NullLogger<TaskStatusInbox>.Instance);
         _link = new InProcessManagerClient(new WorkerSessions(
@@ -91,7 +91,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
     {
         await SetAsync(every);
         await new NodeRecordUpdater(_store, _time).AdmitOwnAsync(_node, "n1", "192.0.2.1", Ct);
-        _every = (await _link.HelloAsync(new WorkerHello(_node, "n1", "192.0.2.1", 1, 1, ReportedNodeProperties.Unknown), Ct)).HeartbeatEvery;
+        _every = (await _link.RegisterAsync(new WorkerHello(_node, "n1", "192.0.2.1", 1, 1, ReportedNodeProperties.Unknown), Ct)).HeartbeatEvery;
         _heardAt = _time.GetUtcNow();
     }
 
@@ -103,7 +103,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
             _time.Advance(TimeSpan.FromSeconds(1));
             if (_time.GetUtcNow() - _heardAt >= _every)
             {
-                _every = (await _link.HeartbeatAsync(_node, new Heartbeat(1, 1), Ct)).HeartbeatEvery ?? _every;
+                _every = (await _link.SendHeartbeatAsync(_node, new Heartbeat(1, 1), Ct)).HeartbeatEvery ?? _every;
                 _heardAt = _time.GetUtcNow();
             }
 

@@ -21,19 +21,19 @@ public sealed class HeartbeatMonitorTests
     public async Task The_begin_and_end_of_a_mass_node_loss_are_each_recorded_once_though_their_transactions_run_twice()
     {
         var backend = new PausedBackend();
-        await using var store = await StateStore.OpenAsync(backend, IdGenerator.Seeded(1), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(backend, IdGenerator.CreateSeeded(1), _time, NullLogger<StateStore>.Instance, Ct);
         var samples = new SampleObjects();
         var nodes = Enumerable.Range(1, 3).Select(n => samples.Node($"n{n}") with { Index = n }).ToList();
         await store.UpdateAsync(tx => nodes.ForEach(tx.Put), Ct);
         var pulse = new NodeHeartbeatTracker(_time);
-        nodes.ForEach(n => pulse.Beat(n.Id));
+        nodes.ForEach(n => pulse.RecordHeartbeat(n.Id));
         var monitor = new HeartbeatMonitor(pulse);
 
         _time.Advance(TimeSpan.FromSeconds(5));
-        await RetriedAsync(monitor, store, backend, "one");
-        pulse.Beat(nodes[0].Id);
-        pulse.Beat(nodes[1].Id);
-        await RetriedAsync(monitor, store, backend, "two");
+        await ForceRetryAsync(monitor, store, backend, "one");
+        pulse.RecordHeartbeat(nodes[0].Id);
+        pulse.RecordHeartbeat(nodes[1].Id);
+        await ForceRetryAsync(monitor, store, backend, "two");
 
         var events = (await store.ReadEventsAsync(new(default, 100), Ct)).Select(e => e.Event.Type);
         Assert.Equal([EventType.ClusterMassSilence, EventType.ClusterSilenceOver], events.Where(e => e is EventType.ClusterMassSilence or EventType.ClusterSilenceOver));
@@ -46,14 +46,14 @@ public sealed class HeartbeatMonitorTests
     [InlineData(20, NodeState.Down)]
     internal async Task A_node_whose_worker_stops_in_order_is_suspected_at_once_and_down_after_the_restart_grace(int seconds, NodeState expected)
     {
-        await using var store = await StateStore.OpenAsync(new PausedBackend(), IdGenerator.Seeded(1), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(new PausedBackend(), IdGenerator.CreateSeeded(1), _time, NullLogger<StateStore>.Instance, Ct);
         var node = new SampleObjects().Node("n1");
         await store.UpdateAsync(tx => tx.Put(node), Ct);
         var heartbeats = new NodeHeartbeatTracker(_time);
         var monitor = new HeartbeatMonitor(heartbeats);
 
         heartbeats.RecordStop(node.Id);
-        heartbeats.Beat(node.Id);
+        heartbeats.RecordHeartbeat(node.Id);
         await monitor.ApplyAsync(store, _time, Ct);
         _time.Advance(TimeSpan.FromSeconds(seconds));
         await monitor.ApplyAsync(store, _time, Ct);
@@ -66,7 +66,7 @@ public sealed class HeartbeatMonitorTests
     }
 
     /// <summary>Somebody else's change of the nodes is accepted, but not stored, when the transaction begins.</summary>
-    private async Task RetriedAsync(HeartbeatMonitor monitor, StateStore store, PausedBackend backend, string label)
+    private async Task ForceRetryAsync(HeartbeatMonitor monitor, StateStore store, PausedBackend backend, string label)
     {
         backend.Pause();
         var other = store.UpdateAsync(

@@ -24,7 +24,7 @@ public sealed class ImagePinningTests : IAsyncLifetime
     {
         var first = await _rig.AddTaskAsync(1, _rig.Here);
 
-        Assert.Equal("busybox:1.36", Assigned(first).Image);
+        Assert.Equal("busybox:1.36", GetAssignment(first).Image);
     }
 
     [Fact]
@@ -35,8 +35,8 @@ public sealed class ImagePinningTests : IAsyncLifetime
 
         var second = await _rig.AddTaskAsync(2, _rig.There);
 
-        Assert.Equal(Digest, Assigned(second).Image);
-        Assert.Equal("busybox:1.36", Assigned(second).Container.Image);
+        Assert.Equal(Digest, GetAssignment(second).Image);
+        Assert.Equal("busybox:1.36", GetAssignment(second).Container.Image);
         Assert.False(_rig.Store.Current.FindRevision(_rig.Service.Id, 1)!.IsLocalImage);
     }
 
@@ -58,7 +58,7 @@ public sealed class ImagePinningTests : IAsyncLifetime
 
         await ReportAsync(first, "evil.test/busybox@sha256:aaaa");
 
-        Assert.Equal("busybox:1.36", Assigned(await _rig.AddTaskAsync(2, _rig.There)).Image);
+        Assert.Equal("busybox:1.36", GetAssignment(await _rig.AddTaskAsync(2, _rig.There)).Image);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class ImagePinningTests : IAsyncLifetime
 
         var next = await _rig.AddTaskAsync(1, _rig.Here, revision: 2);
 
-        Assert.Equal("busybox:1.36", Assigned(next).Image);
+        Assert.Equal("busybox:1.36", GetAssignment(next).Image);
     }
 
     [Fact]
@@ -88,10 +88,10 @@ public sealed class ImagePinningTests : IAsyncLifetime
     public async Task A_node_that_waits_for_the_tag_is_told_the_image()
     {
         var (first, second) = (await _rig.AddTaskAsync(1, _rig.Here), await _rig.AddTaskAsync(2, _rig.There));
-        var told = NodeAssignments.For(ClusterWideAssignments.Of(_rig.Store.Current), _rig.There.Id);
+        var told = NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id);
         await ReportAsync(first, Digest);
 
-        var next = NodeAssignments.For(ClusterWideAssignments.Of(_rig.Store.Current), _rig.There.Id).Since(told, term: 1, version: 2);
+        var next = NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id).ToIncrementalUpdate(told, term: 1, version: 2);
 
         Assert.Equal((second.Id, Digest), (Assert.Single(next!.Tasks).Id, next.Tasks[0].Image));
     }
@@ -102,14 +102,14 @@ public sealed class ImagePinningTests : IAsyncLifetime
         var found = SampleObjects.Revision(_rig.Service.Id, 1) with { Container = new ContainerSpec("r.example:5000/busybox:1.36") { ImageDigest = "sha256:aaaa" } };
         await _rig.Store.UpdateAsync(tx => tx.Put(found), Ct);
         var first = await _rig.AddTaskAsync(1, _rig.Here);
-        Assert.Equal("r.example:5000/busybox@sha256:aaaa", Assigned(first).Image);
+        Assert.Equal("r.example:5000/busybox@sha256:aaaa", GetAssignment(first).Image);
 
         await ReportAsync(first, "r.example:5000/busybox@sha256:bbbb");
 
-        Assert.Equal("r.example:5000/busybox@sha256:aaaa", Assigned(first).Image);
+        Assert.Equal("r.example:5000/busybox@sha256:aaaa", GetAssignment(first).Image);
         Assert.Equal(
             ["r.example:5000/busybox:1.36", "r.example:5000/busybox@sha256:aaaa"],
-            NodeAssignments.For(ClusterWideAssignments.Of(_rig.Store.Current), _rig.There.Id).ImagesToKeep);
+            NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id).ImagesToKeep);
     }
 
     [Fact]
@@ -122,10 +122,10 @@ public sealed class ImagePinningTests : IAsyncLifetime
 
         await _rig.Store.UpdateAsync(tx => tx.Put(SampleObjects.Revision(_rig.Service.Id, 1) with { PinnedImage = Digest }), Ct);
 
-        Assert.Equal("busybox:1.36", Assigned(first).Image);
+        Assert.Equal("busybox:1.36", GetAssignment(first).Image);
     }
 
-    private AssignedTask Assigned(ServiceTask task) => NodeAssignments.For(ClusterWideAssignments.Of(_rig.Store.Current), task.NodeId!.Value).Tasks[task.Id];
+    private AssignedTask GetAssignment(ServiceTask task) => NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), task.NodeId!.Value).Tasks[task.Id];
 
     private Task ReportAsync(ServiceTask task, string image) =>
         _rig.ReportAsync((task.NodeId == _rig.Here.Id ? _rig.Here : _rig.There, task, new ObservedTaskStatus(TaskState.Ready, _rig.Time.GetUtcNow(), "Ready to start.") { ImageIdentity = image }));

@@ -27,7 +27,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
     private StateStore Store => _store ?? throw new InvalidOperationException("Not opened yet.");
 
     public async ValueTask InitializeAsync() =>
-        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
 
     public async ValueTask DisposeAsync()
     {

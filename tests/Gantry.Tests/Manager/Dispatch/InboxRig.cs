@@ -42,7 +42,7 @@ internal sealed class InboxRig : IAsyncDisposable
     public static async Task<InboxRig> OpenAsync()
     {
         var time = new ManualTime();
-        var rig = new InboxRig(await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(3), time, NullLogger<StateStore>.Instance, Ct), time);
+        var rig = new InboxRig(await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(3), time, NullLogger<StateStore>.Instance, Ct), time);
         await rig.Store.UpdateAsync(
             tx =>
             {

@@ -28,7 +28,7 @@ public sealed class NodeAssignmentsTests
 
     public NodeAssignmentsTests()
     {
-        _tx.Put(new ClusterSettings(new SampleObjects().Ids.NextCluster(), SampleObjects.Time));
+        _tx.Put(new ClusterSettings(new SampleObjects().Ids.CreateClusterId(), SampleObjects.Time));
         (_here, _there) = (_samples.Node("n1"), _samples.Node("n2"));
         _tx.Put(_here);
         _tx.Put(_there);
@@ -40,11 +40,11 @@ public sealed class NodeAssignmentsTests
     [Fact]
     public void Who_answers_on_a_network_is_told_again_only_where_it_changed()
     {
-        var shared = ClusterWideAssignments.Of(_tx.State);
-        var told = NodeAssignments.For(shared, _here.Id);
+        var shared = ClusterWideAssignments.Build(_tx.State);
+        var told = NodeAssignments.Build(shared, _here.Id);
 
         Run(_db, _there, "10.128.64.130");
-        var next = NodeAssignments.For(ClusterWideAssignments.Of(_tx.State, shared), _here.Id).Since(told, term: 1, version: 2);
+        var next = NodeAssignments.Build(ClusterWideAssignments.Build(_tx.State, shared), _here.Id).ToIncrementalUpdate(told, term: 1, version: 2);
 
         Assert.NotNull(next?.Networks);
         Assert.Equal([Back, Front], next.Networks.Select(n => n.Spec.Name));
@@ -56,22 +56,22 @@ public sealed class NodeAssignmentsTests
     [Fact]
     public void Of_the_services_of_a_network_those_are_told_again_that_changed_or_went()
     {
-        var first = ClusterWideAssignments.Of(_tx.State);
+        var first = ClusterWideAssignments.Build(_tx.State);
         Run(_db, _there, "10.128.64.130");
-        var second = ClusterWideAssignments.Of(_tx.State, first);
+        var second = ClusterWideAssignments.Build(_tx.State, first);
         _tx.Put(_web with { IsRemoved = true });
-        var third = ClusterWideAssignments.Of(_tx.State, second);
+        var third = ClusterWideAssignments.Build(_tx.State, second);
 
         var changed = OnBack(first, second);
         var gone = OnBack(second, third);
 
-        Assert.Equal(["shop_db=2"], Said(changed));
-        Assert.Equal(["shop_db=2", "shop_web=1"], Said(changed.After(On(first, Back))));
+        Assert.Equal(["shop_db=2"], Describe(changed));
+        Assert.Equal(["shop_db=2", "shop_web=1"], Describe(changed.ApplyTo(On(first, Back))));
         Assert.Equal(["shop_web"], gone.GoneServices ?? []);
-        Assert.Empty(Said(gone));
-        Assert.Equal(["shop_db=2"], Said(gone.After(On(second, Back))));
+        Assert.Empty(Describe(gone));
+        Assert.Equal(["shop_db=2"], Describe(gone.ApplyTo(On(second, Back))));
 
-        static IEnumerable<string> Said(AssignedNetwork network) => (network.Services ?? []).Select(s => $"{s.FullName}={s.Replicas.Count}");
+        static IEnumerable<string> Describe(AssignedNetwork network) => (network.Services ?? []).Select(s => $"{s.FullName}={s.Replicas.Count}");
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class NodeAssignmentsTests
 
         Assert.Equal(["10.128.128.128/25"], told.Parts);
         Assert.Equal(["10.128.64.128/25"], told.GoneParts ?? []);
-        Assert.Equal(["10.128.0.128/25", "10.128.128.128/25"], told.After(On(first, Back)).Parts);
+        Assert.Equal(["10.128.0.128/25", "10.128.128.128/25"], told.ApplyTo(On(first, Back)).Parts);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class NodeAssignmentsTests
         _tx.Put(stopping with { Desired = DesiredTaskState.Shutdown });
         _tx.Put(_web with { FileSpec = _web.FileSpec with { Container = _web.FileSpec.Container with { StopGracePeriod = TimeSpan.FromMinutes(5) } } });
 
-        var assigned = NodeAssignments.For(ClusterWideAssignments.Of(_tx.State), _here.Id).Tasks;
+        var assigned = NodeAssignments.Build(ClusterWideAssignments.Build(_tx.State), _here.Id).Tasks;
 
         Assert.Equal(TimeSpan.FromMinutes(5), assigned[stopping.Id].Container.StopGracePeriod);
         Assert.Null(assigned[running.Id].Container.StopGracePeriod);
@@ -104,29 +104,29 @@ public sealed class NodeAssignmentsTests
     public void What_happens_on_other_nodes_is_none_of_its_business()
     {
         var lone = Service("lone");
-        var shared = ClusterWideAssignments.Of(_tx.State);
-        var told = NodeAssignments.For(shared, _here.Id);
+        var shared = ClusterWideAssignments.Build(_tx.State);
+        var told = NodeAssignments.Build(shared, _here.Id);
 
         Run(lone, _there, address: null);
-        var later = ClusterWideAssignments.Of(_tx.State, shared);
+        var later = ClusterWideAssignments.Build(_tx.State, shared);
 
-        Assert.True(told.HoldsIn(later, _here.Id) && told.HasNamesOf(later));
-        Assert.False(NodeAssignments.For(shared, _there.Id).HoldsIn(later, _there.Id));
-        Assert.Null(NodeAssignments.For(later, _here.Id).Since(told, term: 1, version: 2));
+        Assert.True(told.IsUpToDate(later, _here.Id) && told.HasSameDnsNames(later));
+        Assert.False(NodeAssignments.Build(shared, _there.Id).IsUpToDate(later, _there.Id));
+        Assert.Null(NodeAssignments.Build(later, _here.Id).ToIncrementalUpdate(told, term: 1, version: 2));
     }
 
     [Fact]
     public void A_task_that_should_stop_is_told_to_its_node()
     {
         var task = Run(_web, _here, "10.128.0.3");
-        var shared = ClusterWideAssignments.Of(_tx.State);
-        var told = NodeAssignments.For(shared, _here.Id);
+        var shared = ClusterWideAssignments.Build(_tx.State);
+        var told = NodeAssignments.Build(shared, _here.Id);
 
         _tx.Put(task with { Desired = DesiredTaskState.Shutdown });
-        var later = ClusterWideAssignments.Of(_tx.State, shared);
+        var later = ClusterWideAssignments.Build(_tx.State, shared);
 
-        Assert.False(told.HoldsIn(later, _here.Id));
-        Assert.Equal([(task.Id, DesiredTaskState.Shutdown)], NodeAssignments.For(later, _here.Id).Since(told, term: 1, version: 2)?.Tasks.Select(t => (t.Id, t.Desired)) ?? []);
+        Assert.False(told.IsUpToDate(later, _here.Id));
+        Assert.Equal([(task.Id, DesiredTaskState.Shutdown)], NodeAssignments.Build(later, _here.Id).ToIncrementalUpdate(told, term: 1, version: 2)?.Tasks.Select(t => (t.Id, t.Desired)) ?? []);
     }
 
     [Fact]
@@ -135,17 +135,17 @@ public sealed class NodeAssignmentsTests
         var time = new ManualTime();
         var pace = new DnsUpdateThrottle(time);
         var feed = new AssignmentUpdateBuilder(_here.Id, pace, time);
-        var shared = ClusterWideAssignments.Of(_tx.State);
-        Assert.True(feed.Next(shared, Ct)?.IsFull);
-        var others = pace.TakeTurn(replicas: 1_000_000);
+        var shared = ClusterWideAssignments.Build(_tx.State);
+        Assert.True(feed.BuildNext(shared, Ct)?.IsFull);
+        var others = pace.ReserveDelay(replicas: 1_000_000);
 
         Run(_db, _there, "10.128.64.130");
         var added = Run(_web, _here, "10.128.0.3");
-        shared = ClusterWideAssignments.Of(_tx.State, shared);
-        var task = feed.Next(shared, Ct);
+        shared = ClusterWideAssignments.Build(_tx.State, shared);
+        var task = feed.BuildNext(shared, Ct);
         var held = feed.NamesDue;
         time.Advance(TimeSpan.FromSeconds(2));
-        var names = feed.Next(shared, Ct);
+        var names = feed.BuildNext(shared, Ct);
 
         Assert.Equal(TimeSpan.Zero, others);
         Assert.Equal([added.Id], task?.Tasks.Select(t => t.Id) ?? []);
@@ -153,7 +153,7 @@ public sealed class NodeAssignmentsTests
         Assert.NotNull(held);
         Assert.Equal(2, names?.Networks?[0].Services?.Single(s => s.Service == "db").Replicas.Count);
         Assert.Null(feed.NamesDue);
-        Assert.Null(feed.Next(shared, Ct));
+        Assert.Null(feed.BuildNext(shared, Ct));
     }
 
     [Fact]
@@ -161,9 +161,9 @@ public sealed class NodeAssignmentsTests
     {
         var time = new ManualTime();
         var feed = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time) { Version = WorkerProtocolVersion.Oldest };
-        feed.Next(Spread("10.128.0.128/25", "10.128.64.128/25"), Ct);
+        feed.BuildNext(Spread("10.128.0.128/25", "10.128.64.128/25"), Ct);
 
-        var back = feed.Next(Spread("10.128.0.128/25", "10.128.128.128/25"), Ct)?.Networks?.Single(n => n.Spec.Name == Back);
+        var back = feed.BuildNext(Spread("10.128.0.128/25", "10.128.128.128/25"), Ct)?.Networks?.Single(n => n.Spec.Name == Back);
 
         Assert.Equal(["10.128.0.128/25", "10.128.128.128/25"], back?.Parts ?? []);
         Assert.Null(back?.GoneParts);
@@ -175,12 +175,12 @@ public sealed class NodeAssignmentsTests
         var time = new ManualTime();
         var pace = new DnsUpdateThrottle(time);
         var feed = new AssignmentUpdateBuilder(_here.Id, pace, time);
-        pace.TakeTurn(replicas: 1_000_000);
-        var shared = ClusterWideAssignments.Of(_tx.State);
+        pace.ReserveDelay(replicas: 1_000_000);
+        var shared = ClusterWideAssignments.Build(_tx.State);
 
-        var full = feed.Next(shared, Ct);
+        var full = feed.BuildNext(shared, Ct);
         time.Advance(TimeSpan.FromSeconds(2));
-        var names = feed.Next(shared, Ct);
+        var names = feed.BuildNext(shared, Ct);
 
         Assert.True(full is { IsFull: true, Tasks.Count: 2, Networks.Count: 2 });
         Assert.All(full.Networks, n => Assert.Null(n.Services));
@@ -193,18 +193,18 @@ public sealed class NodeAssignmentsTests
     {
         var (time, isEverywhere) = (new ManualTime(), false);
         var feed = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time, _ => isEverywhere);
-        var shared = ClusterWideAssignments.Of(_tx.State);
-        feed.Next(shared, Ct);
+        var shared = ClusterWideAssignments.Build(_tx.State);
+        feed.BuildNext(shared, Ct);
 
-        _tx.Put(_tx.State.TasksOn(_here.Id).First() with { Desired = DesiredTaskState.Shutdown });
-        shared = ClusterWideAssignments.Of(_tx.State, shared);
-        Assert.True(Assert.Single(feed.Next(shared, Ct)?.Tasks ?? []).IsAnnounced);
-        Assert.True(feed.HoldsIn(shared));
+        _tx.Put(_tx.State.GetTasksOnNode(_here.Id).First() with { Desired = DesiredTaskState.Shutdown });
+        shared = ClusterWideAssignments.Build(_tx.State, shared);
+        Assert.True(Assert.Single(feed.BuildNext(shared, Ct)?.Tasks ?? []).IsAnnounced);
+        Assert.True(feed.IsUpToDate(shared));
 
         isEverywhere = true;
-        Assert.False(feed.HoldsIn(shared));
-        Assert.False(Assert.Single(feed.Next(shared, Ct)?.Tasks ?? []).IsAnnounced);
-        Assert.Null(feed.Next(shared, Ct));
+        Assert.False(feed.IsUpToDate(shared));
+        Assert.False(Assert.Single(feed.BuildNext(shared, Ct)?.Tasks ?? []).IsAnnounced);
+        Assert.Null(feed.BuildNext(shared, Ct));
     }
 
     // Other sessions ask from their own threads, at the moment of the same commit.
@@ -212,9 +212,9 @@ public sealed class NodeAssignmentsTests
     public async Task A_node_never_counts_as_having_applied_what_it_is_just_being_told()
     {
         const int rounds = 20_000;
-        var before = ClusterWideAssignments.Of(_tx.State);
-        _tx.Put(_tx.State.TasksOn(_here.Id).First() with { Desired = DesiredTaskState.Shutdown });
-        var after = ClusterWideAssignments.Of(_tx.State, before);
+        var before = ClusterWideAssignments.Build(_tx.State);
+        _tx.Put(_tx.State.GetTasksOnNode(_here.Id).First() with { Desired = DesiredTaskState.Shutdown });
+        var after = ClusterWideAssignments.Build(_tx.State, before);
         AssignmentUpdateBuilder? current = null;
         var isOver = false;
         var asking = Task.Factory.StartNew(
@@ -233,10 +233,10 @@ public sealed class NodeAssignmentsTests
         for (var round = 0; round < rounds && !asking.IsCompleted; round++)
         {
             var feed = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(TimeProvider.System), TimeProvider.System);
-            feed.Next(before, Ct);
+            feed.BuildNext(before, Ct);
             feed.Acknowledge(1);
             Volatile.Write(ref current, feed);
-            feed.Next(after, Ct);
+            feed.BuildNext(after, Ct);
         }
 
         Volatile.Write(ref isOver, true);
@@ -247,30 +247,30 @@ public sealed class NodeAssignmentsTests
     public void A_node_has_applied_a_state_once_it_acknowledged_the_message_with_it()
     {
         var applied = new AppliedRevisionTracker();
-        applied.Sent(version: 1, revision: 10);
-        applied.Sent(version: 2, revision: 20);
+        applied.RecordSent(version: 1, revision: 10);
+        applied.RecordSent(version: 2, revision: 20);
 
         Assert.True(applied.Acknowledge(1));
         Assert.False(applied.Acknowledge(1));
-        Assert.True(applied.Reaches(10));
-        Assert.False(applied.Reaches(11) || applied.IsUpToDate);
+        Assert.True(applied.HasApplied(10));
+        Assert.False(applied.HasApplied(11) || applied.IsUpToDate);
 
         applied.Acknowledge(2);
-        Assert.True(applied.Reaches(20) && applied.IsUpToDate);
+        Assert.True(applied.HasApplied(20) && applied.IsUpToDate);
     }
 
     /// <summary>Gives the network a subnet on each node.</summary>
     private ClusterWideAssignments Spread(string here, string there)
     {
         _tx.Put(SampleObjects.Network(Back) with { Subnets = new Dictionary<NodeId, string> { [_here.Id] = here, [_there.Id] = there } });
-        return ClusterWideAssignments.Of(_tx.State);
+        return ClusterWideAssignments.Build(_tx.State);
     }
 
     /// <returns>What the node here is told of the network.</returns>
     private AssignedNetwork OnBack(ClusterWideAssignments before, ClusterWideAssignments now) =>
-        Assert.IsType<Assignments>(NodeAssignments.For(now, _here.Id).Since(NodeAssignments.For(before, _here.Id), term: 1, version: 2)).Networks?[0] ?? throw new InvalidOperationException("Nothing was told.");
+        Assert.IsType<Assignments>(NodeAssignments.Build(now, _here.Id).ToIncrementalUpdate(NodeAssignments.Build(before, _here.Id), term: 1, version: 2)).Networks?[0] ?? throw new InvalidOperationException("Nothing was told.");
 
-    private AssignedNetwork On(ClusterWideAssignments shared, string network) => NodeAssignments.For(shared, _here.Id).Networks.Single(n => n.Spec.Name == network);
+    private AssignedNetwork On(ClusterWideAssignments shared, string network) => NodeAssignments.Build(shared, _here.Id).Networks.Single(n => n.Spec.Name == network);
 
     private Service Service(string name, params string[] networks)
     {

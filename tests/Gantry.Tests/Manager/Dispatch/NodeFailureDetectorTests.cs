@@ -26,12 +26,12 @@ public sealed class NodeFailureDetectorTests
     [InlineData(false, NodeState.Down)]
     internal async Task A_manager_that_was_stopped_itself_holds_nobodys_silence_against_them(bool isPaused, NodeState expected)
     {
-        await using var store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(1), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), _time, NullLogger<StateStore>.Instance, Ct);
         var node = new SampleObjects().Node("n1") with { State = NodeState.Ready };
         await store.UpdateAsync(tx => tx.Put(node), Ct);
         using var leadership = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var pulse = new NodeHeartbeatTracker(_time);
-        pulse.Beat(node.Id);
+        pulse.RecordHeartbeat(node.Id);
         var watching = new NodeFailureDetector(store, pulse, _time, NullLogger<NodeFailureDetector>.Instance).RunAsync(leadership.Token);
         await AsleepAsync();
 

@@ -33,5 +33,5 @@ public sealed class NodeLivenessDecisionTests
     }
 
     private IReadOnlyList<NodeStateChange> Turns(TimeSpan? silence, double secondsSinceStart) =>
-        NodeLivenessDecision.For([_samples.Node("n1") with { State = NodeState.Ready }], _ => silence, TimeSpan.FromSeconds(secondsSinceStart), HeartbeatSettings.Default).Turns;
+        NodeLivenessDecision.Decide([_samples.Node("n1") with { State = NodeState.Ready }], _ => silence, TimeSpan.FromSeconds(secondsSinceStart), HeartbeatSettings.Default).Turns;
 }

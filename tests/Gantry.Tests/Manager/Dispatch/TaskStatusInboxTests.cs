@@ -21,7 +21,7 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
 
         await _rig.ReportAsync((_rig.Here, ended, Now(ended, TaskState.Running)), (_rig.Here, other, Now(other, TaskState.Running)));
 
-        Assert.Equal((TaskState.Failed, TaskState.Running), (StateOf(ended), StateOf(other)));
+        Assert.Equal((TaskState.Failed, TaskState.Running), (GetState(ended), GetState(other)));
         Assert.Equal(1, _rig.Store.IllegalMoves);
     }
 
@@ -32,21 +32,21 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
 
         await _rig.ReportAsync((_rig.There, task, Now(task, TaskState.Failed)));
 
-        Assert.Equal(task.State, StateOf(task));
+        Assert.Equal(task.State, GetState(task));
     }
 
     [Fact]
     public async Task What_the_engine_leaves_out_is_told_once_for_a_node_and_revision_however_many_tasks_have_it()
     {
         var (first, second, elsewhere) = (await _rig.AddTaskAsync(1, _rig.Here), await _rig.AddTaskAsync(2, _rig.Here), await _rig.AddTaskAsync(3, _rig.There));
-        await _rig.ReportAsync((_rig.Here, first, Warned(first)), (_rig.Here, second, Warned(second)), (_rig.There, elsewhere, Warned(elsewhere)));
+        await _rig.ReportAsync((_rig.Here, first, CreateWarningStatus(first)), (_rig.Here, second, CreateWarningStatus(second)), (_rig.There, elsewhere, CreateWarningStatus(elsewhere)));
 
         var later = await _rig.AddTaskAsync(4, _rig.Here);
-        await _rig.ReportAsync((_rig.Here, later, Warned(later)), (_rig.Here, first, Warned(first)));
+        await _rig.ReportAsync((_rig.Here, later, CreateWarningStatus(later)), (_rig.Here, first, CreateWarningStatus(first)));
         Assert.Equal([_rig.Here.Id, _rig.There.Id], (await WarningsAsync()).Select(e => e.NodeId));
 
         var next = await _rig.AddTaskAsync(1, _rig.Here, revision: 2);
-        await _rig.ReportAsync((_rig.Here, next, Warned(next)));
+        await _rig.ReportAsync((_rig.Here, next, CreateWarningStatus(next)));
         Assert.Equal(next.Id, (await WarningsAsync())[^1].TaskId);
         Assert.EndsWith(": Weight discarded.", (await WarningsAsync())[^1].Message);
     }
@@ -55,7 +55,7 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
     public async Task What_the_engine_leaves_out_stays_known_when_a_restarted_worker_does_not_know_it()
     {
         var task = await _rig.AddTaskAsync(1, _rig.Here);
-        await _rig.ReportAsync((_rig.Here, task, Warned(task)));
+        await _rig.ReportAsync((_rig.Here, task, CreateWarningStatus(task)));
 
         await _rig.ReportAsync((_rig.Here, task, Now(task, TaskState.Running)));
 
@@ -78,11 +78,11 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
         Assert.Equal(["other_data"], _rig.Store.Current.Find(_rig.Here.Id)!.MadeVolumes!.Select(v => v.Name));
     }
 
-    private static ObservedTaskStatus Warned(ServiceTask task) => Now(task, TaskState.Starting) with { EngineWarnings = ["Weight discarded."] };
+    private static ObservedTaskStatus CreateWarningStatus(ServiceTask task) => Now(task, TaskState.Starting) with { EngineWarnings = ["Weight discarded."] };
 
     private async Task<List<ClusterEvent>> WarningsAsync() => [.. (await _rig.Store.ReadEventsAsync(new(default, 100), TestContext.Current.CancellationToken)).Select(e => e.Event).Where(e => e.Type == EventType.TaskEngineWarned)];
 
     private static ObservedTaskStatus Now(ServiceTask task, TaskState state) => task.Observed with { State = state };
 
-    private TaskState StateOf(ServiceTask task) => _rig.Store.Current.Find(task.Id)!.State;
+    private TaskState GetState(ServiceTask task) => _rig.Store.Current.Find(task.Id)!.State;
 }

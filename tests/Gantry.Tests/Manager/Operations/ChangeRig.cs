@@ -19,14 +19,14 @@ namespace Gantry.Tests.Manager.Operations;
 /// <summary>A store with changes made on it one after the other, without reconcilers in between.</summary>
 internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
 {
-    private readonly IdGenerator _ids = IdGenerator.Seeded(7);
+    private readonly IdGenerator _ids = IdGenerator.CreateSeeded(7);
 
     public Snapshot State => store.Current;
 
     public StateStore Store => store;
 
     public static async Task<ChangeRig> OpenAsync() =>
-        new(await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, TestContext.Current.CancellationToken));
+        new(await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, TestContext.Current.CancellationToken));
 
     public static DeployStackOperation Deployer(params ServerListeningPort[] reserved)
     {
@@ -51,7 +51,7 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
     }
 
     public async Task AddNodeAsync(string name, ReportedNodeProperties facts) => await store.UpdateAsync(
-        tx => tx.Put(new Node(_ids.NextNode(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", facts, State.Nodes.Count(), ConvergedCluster.Now)),
+        tx => tx.Put(new Node(_ids.CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", facts, State.Nodes.Count(), ConvergedCluster.Now)),
         TestContext.Current.CancellationToken);
 
     /// <summary>As a worker's report does it.</summary>

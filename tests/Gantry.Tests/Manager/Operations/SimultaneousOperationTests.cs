@@ -82,7 +82,7 @@ public sealed class SimultaneousOperationTests : IDisposable
         await using var store = await OpenAsync(disk);
         disk.Flush = flush.Task;
 
-        var removal = store.UpdateAsync(tx => tx.Remove(StoredObjectKey.OfUser("ann")), Ct).AsTask();
+        var removal = store.UpdateAsync(tx => tx.Remove(StoredObjectKey.FromUser("ann")), Ct).AsTask();
         var lookup = store.UpdateAsync(tx => tx.State.FindUser("ann"), Ct);
         flush.SetException(new StoreUnavailableException(StoreFailureReason.Full, "The disk is full."));
 
@@ -133,13 +133,13 @@ public sealed class SimultaneousOperationTests : IDisposable
 
     private ServiceProvider CreateOperations(StateStore store)
     {
-        var (ids, time, keys) = (IdGenerator.Secure(), TimeProvider.System, EncryptionKeyStore.In(_folder.FullName));
+        var (ids, time, keys) = (IdGenerator.CreateSecure(), TimeProvider.System, EncryptionKeyStore.FromDataDirectory(_folder.FullName));
         var streams = new WorkerStreamOpener((_, _, _) => throw new WorkerConnectionException("No worker is connected."), ids);
         var authority = ClusterCertificateAuthority.Open(keys, time.GetUtcNow());
         return new ServiceCollection().AddFeatures().AddSingleton(store).AddSingleton(ids).AddSingleton(time).AddSingleton(streams).AddSingleton(authority).AddSingleton(new DataKeyCipher(new byte[32])).AddSingleton<Func<IReadOnlyList<string>>>(() => []).AddSingleton<IReadOnlyList<ServerListeningPort>>([]).BuildServiceProvider();
     }
 
-    private static JoinTokenId GetTokenId(int number) => IdGenerator.Seeded(number).NextJoinToken();
+    private static JoinTokenId GetTokenId(int number) => IdGenerator.CreateSeeded(number).CreateJoinTokenId();
 
     private static async Task JoinAsync(ServiceProvider api, int token, string hostname)
     {

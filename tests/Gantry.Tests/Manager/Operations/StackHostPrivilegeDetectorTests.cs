@@ -196,7 +196,7 @@ public sealed class StackHostPrivilegeDetectorTests
         var text = await refused.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
         Assert.True(refused.StatusCode == HttpStatusCode.Forbidden, $"{(int)refused.StatusCode}: {text}");
         Assert.Contains("volumes.shop_v: driver local with device=/", text, StringComparison.Ordinal);
-        Assert.Empty(rig.Store.ChangesAfter(revision).SelectMany(s => s.Changes));
+        Assert.Empty(rig.Store.GetChangesAfter(revision).SelectMany(s => s.Changes));
         rig.Rights = AccessLevel.Operate;
         using var allowed = await rig.SendAsync(new HttpMethod(method), path, body);
         Assert.NotEqual(HttpStatusCode.Forbidden, allowed.StatusCode);
@@ -307,9 +307,9 @@ public sealed class StackHostPrivilegeDetectorTests
         await rig.WhenAsync(state => state.Tasks.Any(t => t.Revision == 3 && t.NodeId is not null));
 
         var state = rig.Store.Current;
-        var told = NodeAssignments.For(ClusterWideAssignments.Of(state), state.FindNode("n1")!.Id).Tasks.Values.Single(t => t.Revision == 3);
+        var told = NodeAssignments.Build(ClusterWideAssignments.Build(state), state.FindNode("n1")!.Id).Tasks.Values.Single(t => t.Revision == 3);
         Assert.Equal(["pid: host", "volumes: /srv of the node"], told.GrantedAccess);
-        Assert.Contains("privileged: true", HostPrivilegeDetector.Of(told.Container).Select(p => p.Description));
+        Assert.Contains("privileged: true", HostPrivilegeDetector.Detect(told.Container).Select(p => p.Description));
     }
 
     [Theory]
@@ -343,7 +343,7 @@ public sealed class StackHostPrivilegeDetectorTests
             await rig.WhenThroughAsync();
 
             var state = rig.Store.Current;
-            var task = NodeAssignments.For(ClusterWideAssignments.Of(state), state.FindNode("n1")!.Id).Tasks.Values.Single();
+            var task = NodeAssignments.Build(ClusterWideAssignments.Build(state), state.FindNode("n1")!.Id).Tasks.Values.Single();
             Assert.Equal(expected, (task.PlainVolumes?.Single(), task.PlainNetworks?.Single()));
         }
     }

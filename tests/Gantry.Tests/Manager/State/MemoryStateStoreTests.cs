@@ -26,7 +26,7 @@ public sealed class MemoryStateStoreTests() : StateStoreContract(TestedBackend.M
         Assert.Same(before, store.BeginAhead().Base);
 
         Task<StateStore> OpenAsync() =>
-            StateStore.OpenAsync(shared, IdGenerator.Seeded(1), new ManualTime(), NullLogger<StateStore>.Instance, ct);
+            StateStore.OpenAsync(shared, IdGenerator.CreateSeeded(1), new ManualTime(), NullLogger<StateStore>.Instance, ct);
 
         Task<Snapshot> HandIn(string stack)
         {

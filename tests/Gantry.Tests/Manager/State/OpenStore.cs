@@ -42,5 +42,5 @@ public abstract class OpenStore(TestedBackend backend) : IAsyncLifetime
     }
 
     private Task<StateStore> OpenAsync() =>
-        StateStore.OpenAsync(backend.Open(), IdGenerator.Seeded(1), Time, NullLogger<StateStore>.Instance, Ct);
+        StateStore.OpenAsync(backend.Open(), IdGenerator.CreateSeeded(1), Time, NullLogger<StateStore>.Instance, Ct);
 }

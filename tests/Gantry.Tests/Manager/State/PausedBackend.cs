@@ -11,7 +11,7 @@ namespace Gantry.Tests.Manager.State;
 internal sealed class PausedBackend : IStateBackend
 {
     private readonly MemoryBackend _memory = new();
-    private volatile TaskCompletionSource _running = Completed();
+    private volatile TaskCompletionSource _running = CreateCompleted();
 
     public CommitSizeLimits Limits => _memory.Limits;
 
@@ -39,7 +39,7 @@ internal sealed class PausedBackend : IStateBackend
         return _memory.DisposeAsync();
     }
 
-    private static TaskCompletionSource Completed()
+    private static TaskCompletionSource CreateCompleted()
     {
         var completed = new TaskCompletionSource();
         completed.SetResult();

@@ -24,11 +24,11 @@ public sealed class ResourceUsageSeriesStoreTests
 
         Record();
 
-        var service = Assert.Single(_usages.History.Of(web.Id, Hour).Points);
+        var service = Assert.Single(_usages.History.GetHistory(web.Id, Hour).Points);
         Assert.Equal((3, 3000), (Math.Round(service.CpuCores, 2), service.MemoryBytes));
         Assert.Equal((3, 6, 9, 12), (service.ReceivedBytesPerSecond, service.SentBytesPerSecond, service.ReadBytesPerSecond, service.WrittenBytesPerSecond));
-        Assert.Equal(2, Assert.Single(_usages.History.Of(first.Id, Hour).Points).CpuCores, tolerance: 0.002);
-        var cluster = Assert.Single(_usages.History.OfCluster(Hour).Points);
+        Assert.Equal(2, Assert.Single(_usages.History.GetHistory(first.Id, Hour).Points).CpuCores, tolerance: 0.002);
+        var cluster = Assert.Single(_usages.History.GetClusterHistory(Hour).Points);
         Assert.Equal((3, 2), (Math.Round(cluster.CpuCores, 2), Math.Round(cluster.MemoryBytes / 1048576.0, 2)));
     }
 
@@ -40,7 +40,7 @@ public sealed class ResourceUsageSeriesStoreTests
 
         Record();
 
-        Assert.Empty(_usages.History.Of(web.Id, Hour).Points);
+        Assert.Empty(_usages.History.GetHistory(web.Id, Hour).Points);
     }
 
     [Fact]
@@ -54,9 +54,9 @@ public sealed class ResourceUsageSeriesStoreTests
 
         Record();
 
-        Assert.Single(_usages.History.Of(node.Id, Hour).Points);
-        Assert.Single(_usages.History.Of(web.Id, Hour).Points);
-        Assert.Single(_usages.History.OfCluster(Hour).Points);
+        Assert.Single(_usages.History.GetHistory(node.Id, Hour).Points);
+        Assert.Single(_usages.History.GetHistory(web.Id, Hour).Points);
+        Assert.Single(_usages.History.GetClusterHistory(Hour).Points);
     }
 
     [Fact]
@@ -72,9 +72,9 @@ public sealed class ResourceUsageSeriesStoreTests
 
         Record();
 
-        Assert.Empty(_usages.History.Of(web.Id, Hour).Points);
-        Assert.Empty(_usages.History.Of(node.Id, Hour).Points);
-        Assert.Single(_usages.History.OfCluster(Hour).Points);
+        Assert.Empty(_usages.History.GetHistory(web.Id, Hour).Points);
+        Assert.Empty(_usages.History.GetHistory(node.Id, Hour).Points);
+        Assert.Single(_usages.History.GetClusterHistory(Hour).Points);
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class ResourceUsageSeriesStoreTests
         // What the later rounds allocate is their own sums, which none keeps.
         Assert.InRange(first - second, 1, 551 * kilobytesPerSeries * 1024);
         Assert.InRange(day, 1, second * rounds * 1.01);
-        Assert.Equal(rounds, _usages.History.Of(services[^1].Id, TimeSpan.FromHours(24)).Points.Count);
+        Assert.Equal(rounds, _usages.History.GetHistory(services[^1].Id, TimeSpan.FromHours(24)).Points.Count);
     }
 
     private void Record(TimeSpan? after = null)

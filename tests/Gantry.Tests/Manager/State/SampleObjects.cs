@@ -17,7 +17,7 @@ internal sealed class SampleObjects(int seed = 1)
 {
     public static readonly DateTimeOffset Time = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    public IdGenerator Ids { get; } = IdGenerator.Seeded(seed);
+    public IdGenerator Ids { get; } = IdGenerator.CreateSeeded(seed);
 
     /// <summary>A transaction on nothing, for code that reads and writes one; nobody commits it.</summary>
     public static Transaction Draft(int operations = 1_000) => new(Snapshot.Empty, new CommitSizeLimits(operations, null), static () => { });
@@ -40,16 +40,16 @@ internal sealed class SampleObjects(int seed = 1)
         task with { NodeId = node ?? task.NodeId, Observed = task.Observed with { State = state } };
 
     public Service Service(string name, string stack = "shop") =>
-        new(Ids.NextService(), stack, new ServiceSpec(name, new ContainerSpec("busybox:1.36")), ServiceOverrides.None, 1, Time, Time);
+        new(Ids.CreateServiceId(), stack, new ServiceSpec(name, new ContainerSpec("busybox:1.36")), ServiceOverrides.None, 1, Time, Time);
 
     public Node Node(string name) =>
-        new(Ids.NextNode(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown, 0, Time);
+        new(Ids.CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown, 0, Time);
 
     public Deployment Deployment(string stack = "shop", int minutes = 0) => new(
-        Ids.NextDeployment(), stack, null, DeploymentTrigger.Deploy, 0, 1, DeploymentState.Running, "ada", Time + TimeSpan.FromMinutes(minutes));
+        Ids.CreateDeploymentId(), stack, null, DeploymentTrigger.Deploy, 0, 1, DeploymentState.Running, "ada", Time + TimeSpan.FromMinutes(minutes));
 
     public ServiceTask Task(Service service, int slot, NodeId? node = null, TaskState? state = null, int age = 0) => new(
-        Ids.NextTask(), service.Id, service.Stack, service.Name, slot, 1, node, DesiredTaskState.Running,
+        Ids.CreateTaskId(), service.Id, service.Stack, service.Name, slot, 1, node, DesiredTaskState.Running,
         new ObservedTaskStatus(state ?? (node is null ? TaskState.New : TaskState.Assigned), Time), Time - TimeSpan.FromMinutes(age))
     {
         Reservation = new ComputeResources(CpuNanos: 100, MemoryBytes: 1_000, Pids: 1),

@@ -36,7 +36,7 @@ internal sealed class SnapshotModel(Dictionary<StoredObjectKey, (object Noun, lo
         AssertPrimary(snapshot);
         AssertGroups(snapshot);
         foreach (var (key, row) in rows)
-            Assert.Equal(snapshot.Revision with { Number = row.ModifiedAt }, snapshot.ModifiedAt(key));
+            Assert.Equal(snapshot.Revision with { Number = row.ModifiedAt }, snapshot.GetModifiedRevision(key));
     }
 
     private void AssertPrimary(Snapshot snapshot)
@@ -60,11 +60,11 @@ internal sealed class SnapshotModel(Dictionary<StoredObjectKey, (object Noun, lo
     {
         foreach (var stack in All<Stack>().Select(s => s.Name))
         {
-            Assert.Equal(All<Service>().Where(s => s.Stack == stack).OrderBy(s => s.Name, StringComparer.Ordinal), snapshot.ServicesOf(stack));
-            Assert.Equal(All<StackRevision>().Where(r => r.Stack == stack).OrderBy(r => r.Number), snapshot.RevisionsOf(stack));
-            Assert.Equal(All<Network>().Where(n => n.Stack == stack).OrderBy(n => n.Name, StringComparer.Ordinal), snapshot.NetworksOf(stack));
-            Assert.Equal(All<Volume>().Where(v => v.Stack == stack).OrderBy(v => v.Name, StringComparer.Ordinal), snapshot.VolumesOf(stack));
-            Assert.Equal(All<Deployment>().Where(d => d.Stack == stack).OrderBy(d => d.CreatedAt).ThenBy(d => d.Id), snapshot.DeploymentsOf(stack));
+            Assert.Equal(All<Service>().Where(s => s.Stack == stack).OrderBy(s => s.Name, StringComparer.Ordinal), snapshot.GetServices(stack));
+            Assert.Equal(All<StackRevision>().Where(r => r.Stack == stack).OrderBy(r => r.Number), snapshot.GetRevisions(stack));
+            Assert.Equal(All<Network>().Where(n => n.Stack == stack).OrderBy(n => n.Name, StringComparer.Ordinal), snapshot.GetNetworks(stack));
+            Assert.Equal(All<Volume>().Where(v => v.Stack == stack).OrderBy(v => v.Name, StringComparer.Ordinal), snapshot.GetVolumes(stack));
+            Assert.Equal(All<Deployment>().Where(d => d.Stack == stack).OrderBy(d => d.CreatedAt).ThenBy(d => d.Id), snapshot.GetDeployments(stack));
         }
 
         var byService = All<ServiceTask>().ToLookup(t => t.ServiceId);
@@ -75,17 +75,17 @@ internal sealed class SnapshotModel(Dictionary<StoredObjectKey, (object Noun, lo
         var revisions = All<ServiceRevision>().ToLookup(r => r.ServiceId);
         foreach (var service in All<Service>().Select(s => s.Id))
         {
-            Assert.Equal(byService[service].OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt).ThenBy(t => t.Id), snapshot.TasksOf(service));
-            Assert.Equal(revisions[service].OrderBy(r => r.Number), snapshot.RevisionsOf(service));
+            Assert.Equal(byService[service].OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt).ThenBy(t => t.Id), snapshot.GetTasks(service));
+            Assert.Equal(revisions[service].OrderBy(r => r.Number), snapshot.GetRevisions(service));
         }
 
         foreach (var node in All<Node>().Select(n => n.Id))
         {
             var there = byNode[node].OrderBy(t => t.Id).ToList();
             var holding = there.Where(t => t.HoldsResources).ToList();
-            Assert.Equal(there, snapshot.TasksOn(node));
-            Assert.Equal(holding.Count, snapshot.HoldingOn(node));
-            Assert.Equal(new ComputeResources(holding.Sum(t => t.Reservation.CpuNanos), holding.Sum(t => t.Reservation.MemoryBytes), holding.Sum(t => t.Reservation.Pids)), snapshot.HeldOn(node));
+            Assert.Equal(there, snapshot.GetTasksOnNode(node));
+            Assert.Equal(holding.Count, snapshot.CountReservingTasks(node));
+            Assert.Equal(new ComputeResources(holding.Sum(t => t.Reservation.CpuNanos), holding.Sum(t => t.Reservation.MemoryBytes), holding.Sum(t => t.Reservation.Pids)), snapshot.GetReservedResources(node));
         }
     }
 

@@ -28,7 +28,7 @@ public sealed class SnapshotPropertyTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var store = await StateStore.OpenAsync(
-            new MemoryBackend(), IdGenerator.Seeded(seed), new ManualTime(), NullLogger<StateStore>.Instance, ct);
+            new MemoryBackend(), IdGenerator.CreateSeeded(seed), new ManualTime(), NullLogger<StateStore>.Instance, ct);
         var run = new Run(store, seed);
 
         for (var step = 0; step < 120; step++)
@@ -100,7 +100,7 @@ public sealed class SnapshotPropertyTests
         private void Write(Transaction tx, SnapshotModel state, HashSet<StoredObjectKey> touched)
         {
             var keys = state.Keys.ToList();
-            var noun = keys.Count > 20 && _random.Next(3) > 0 ? Changed(state, keys[_random.Next(keys.Count)]) : New(state);
+            var noun = keys.Count > 20 && _random.Next(3) > 0 ? Mutate(state, keys[_random.Next(keys.Count)]) : New(state);
             if (noun is StoredObjectKey removed)
             {
                 tx.Remove(removed);
@@ -110,7 +110,7 @@ public sealed class SnapshotPropertyTests
             else if (noun is not null)
             {
                 Put(tx, noun);
-                var key = StoredObjectKey.OfObject(noun);
+                var key = StoredObjectKey.FromObject(noun);
                 if (Equals(state.Find(key), noun))
                     return;
                 state.Set(key, noun, tx.Base.Revision.Number + 1);
@@ -138,7 +138,7 @@ public sealed class SnapshotPropertyTests
 
         private object New(SnapshotModel state)
         {
-            var services = Of<Service>(state);
+            var services = GetAll<Service>(state);
             var stack = Stacks[_random.Next(Stacks.Length)];
             var any = _random.Next(1_000_000);
             return _random.Next(14) switch
@@ -152,7 +152,7 @@ public sealed class SnapshotPropertyTests
                 6 => _samples.Deployment(stack, any % 10),
                 7 => SampleObjects.Registry($"host{any % 20}"),
                 8 when services.Count > 0 => SampleObjects.Revision(services[any % services.Count].Id, any % 30),
-                _ when services.Count > 0 => NewTask(services[any % services.Count], Of<Node>(state)),
+                _ when services.Count > 0 => NewTask(services[any % services.Count], GetAll<Node>(state)),
                 _ => _samples.Service($"s{any}", stack),
             };
         }
@@ -166,10 +166,10 @@ public sealed class SnapshotPropertyTests
             };
         }
 
-        private object? Changed(SnapshotModel state, StoredObjectKey key) => state.Find(key) switch
+        private object? Mutate(SnapshotModel state, StoredObjectKey key) => state.Find(key) switch
         {
             _ when _random.Next(4) == 0 => key,
-            ServiceTask task when task.State < TaskState.Running && Of<Node>(state) is { Count: > 0 } nodes =>
+            ServiceTask task when task.State < TaskState.Running && GetAll<Node>(state) is { Count: > 0 } nodes =>
                 SampleObjects.Moved(task, task.State + 1 + _random.Next(6), nodes[_random.Next(nodes.Count)].Id),
             ServiceTask task => task with { RestartCount = task.RestartCount + 1 },
             Node node => node with { Name = $"renamed{_random.Next(1_000_000)}" },
@@ -178,6 +178,6 @@ public sealed class SnapshotPropertyTests
             _ => null,
         };
 
-        private static List<T> Of<T>(SnapshotModel state) => [.. state.Keys.Select(state.Find).OfType<T>()];
+        private static List<T> GetAll<T>(SnapshotModel state) => [.. state.Keys.Select(state.Find).OfType<T>()];
     }
 }

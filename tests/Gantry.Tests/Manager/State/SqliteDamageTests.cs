@@ -75,17 +75,17 @@ public sealed class SqliteDamageTests : IDisposable
         await _file.FillAsync();
         await using (var store = await _file.OpenAsync())
         {
-            states.Add(SqliteFileRig.Told(store));
+            states.Add(SqliteFileRig.Dump(store));
             for (var n = 0; n < 12; n++)
             {
                 await SqliteFileRig.WriteAsync(store, tx => tx.Put(SampleObjects.Stack($"late{n}")));
-                states.Add(SqliteFileRig.Told(store));
+                states.Add(SqliteFileRig.Dump(store));
             }
 
             _file.CopyTo("crash");
         }
 
-        var log = await File.ReadAllBytesAsync(_file.CopyOf("crash", "-wal"), Ct);
+        var log = await File.ReadAllBytesAsync(_file.Copy("crash", "-wal"), Ct);
         var seen = new HashSet<string>();
         for (var cut = 0; cut <= 40; cut++)
         {

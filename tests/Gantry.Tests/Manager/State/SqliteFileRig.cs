@@ -25,19 +25,19 @@ internal sealed class SqliteFileRig : IDisposable
     }
 
     /// <summary>Everything that a reader can see, as text.</summary>
-    public static string Told(StateStore store)
+    public static string Dump(StateStore store)
     {
         var now = store.Current;
         return $"{now.Revision} {now.Settings} {string.Join(' ', now.Stacks.Select(s => $"{s.Name}:{s.UpdatedBy}:{s.Revision}"))}";
     }
 
     public Task<StateStore> OpenAsync() =>
-        StateStore.OpenAsync(new SqliteBackend(Path), IdGenerator.Seeded(1), new ManualTime(), NullLogger<StateStore>.Instance, Ct);
+        StateStore.OpenAsync(new SqliteBackend(Path), IdGenerator.CreateSeeded(1), new ManualTime(), NullLogger<StateStore>.Instance, Ct);
 
     public async Task<string> ReadAsync()
     {
         await using var store = await OpenAsync();
-        return Told(store);
+        return Dump(store);
     }
 
     public async Task<string> FillAsync()
@@ -52,7 +52,7 @@ internal sealed class SqliteFileRig : IDisposable
             });
         }
 
-        return Told(store);
+        return Dump(store);
     }
 
     public void Change(Action<DatabaseConnection> change)
@@ -92,25 +92,25 @@ internal sealed class SqliteFileRig : IDisposable
     public SortedDictionary<string, string> FilesThere()
     {
         var files = Directory.GetFiles(Folder);
-        return new SortedDictionary<string, string>(files.ToDictionary(f => System.IO.Path.GetFileName(f), f => StableHash.Sha256Hex(File.ReadAllBytes(f))), StringComparer.Ordinal);
+        return new SortedDictionary<string, string>(files.ToDictionary(f => System.IO.Path.GetFileName(f), f => StableHash.ComputeSha256Hex(File.ReadAllBytes(f))), StringComparer.Ordinal);
     }
 
     public void CopyTo(string name)
     {
         Directory.CreateDirectory(_folder.File(name));
         foreach (var suffix in (string[])["", "-wal"])
-            File.Copy(Path + suffix, CopyOf(name, suffix), overwrite: true);
+            File.Copy(Path + suffix, Copy(name, suffix), overwrite: true);
     }
 
     public void CopyBack(string name)
     {
         File.Delete(Path + "-shm");
         foreach (var suffix in (string[])["", "-wal"])
-            File.Copy(CopyOf(name, suffix), Path + suffix, overwrite: true);
+            File.Copy(Copy(name, suffix), Path + suffix, overwrite: true);
     }
 
     /// <param name="suffix">Empty for the file itself, <c>-wal</c> for its log.</param>
-    public string CopyOf(string name, string suffix) => _folder.File($"{name}/gantry.db{suffix}");
+    public string Copy(string name, string suffix) => _folder.File($"{name}/gantry.db{suffix}");
 
     public void Dispose() => _folder.Dispose();
 }

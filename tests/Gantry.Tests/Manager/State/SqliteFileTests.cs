@@ -17,10 +17,10 @@ public sealed class SqliteFileTests : IDisposable
     {
         await using var store = await _file.OpenAsync();
 
-        Assert.Equal("rwx------", ModeOf(_file.Folder));
-        Assert.All(Directory.GetFiles(_file.Folder), file => Assert.Equal("rw-------", ModeOf(file)));
+        Assert.Equal("rwx------", GetMode(_file.Folder));
+        Assert.All(Directory.GetFiles(_file.Folder), file => Assert.Equal("rw-------", GetMode(file)));
 
-        static string ModeOf(string path) => string.Concat(
+        static string GetMode(string path) => string.Concat(
             Enumerable.Range(0, 9).Select(bit => ((int)File.GetUnixFileMode(path) & (256 >> bit)) == 0 ? '-' : "rwxrwxrwx"[bit]));
     }
 
@@ -94,16 +94,16 @@ public sealed class SqliteFileTests : IDisposable
         await using (var store = await _file.OpenAsync())
         {
             await SqliteFileRig.WriteAsync(store, tx => tx.Put(SampleObjects.Stack("late")));
-            truth = SqliteFileRig.Told(store);
+            truth = SqliteFileRig.Dump(store);
             _file.CopyTo("crash");
         }
 
         _file.CopyBack("crash");
         await using (var store = await _file.OpenAsync())
         {
-            Assert.Equal(truth, SqliteFileRig.Told(store));
+            Assert.Equal(truth, SqliteFileRig.Dump(store));
             await SqliteFileRig.WriteAsync(store, tx => tx.Put(SampleObjects.Stack("later")));
-            truth = SqliteFileRig.Told(store);
+            truth = SqliteFileRig.Dump(store);
         }
 
         Assert.Equal(truth, await _file.ReadAsync());

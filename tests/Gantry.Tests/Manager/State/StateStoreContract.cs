@@ -43,16 +43,16 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
 
         var read = Store.Current;
         Assert.Equal(written.Revision.Next, read.Revision);
-        Assert.Equal(written.Revision, read.ModifiedAt(StoredObjectKey.OfStack("shop")));
+        Assert.Equal(written.Revision, read.GetModifiedRevision(StoredObjectKey.FromStack("shop")));
         Assert.Equal(1, read.FindStack("shop")?.Revision);
         Assert.Equal([1, 2, 3], read.FindStackRevision("shop", 1)?.Bundle ?? []);
         Assert.Equal(service.FullName, read.Find(service.Id)?.FullName);
         Assert.Equal("hash", read.FindRevision(service.Id, 1)?.Hash);
         Assert.Equal(node.Id, read.FindNode("n1")?.Id);
-        Assert.Equal(task.Id, Assert.Single(read.TasksOn(node.Id)).Id);
-        Assert.Equal("shop_default", Assert.Single(read.NetworksOf("shop")).Name);
-        Assert.Equal("shop_data", Assert.Single(read.VolumesOf("shop")).Name);
-        Assert.Equal(deployment.Id, Assert.Single(read.DeploymentsOf("shop")).Id);
+        Assert.Equal(task.Id, Assert.Single(read.GetTasksOnNode(node.Id)).Id);
+        Assert.Equal("shop_default", Assert.Single(read.GetNetworks("shop")).Name);
+        Assert.Equal("shop_data", Assert.Single(read.GetVolumes("shop")).Name);
+        Assert.Equal(deployment.Id, Assert.Single(read.GetDeployments("shop")).Id);
         Assert.Equal("ada", read.FindRegistry("registry.test")?.Username);
     }
 
@@ -81,13 +81,13 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
         tx.Put(service);
         tx.Put(Made.Task(service, slot: 1, node.Id));
 
-        Assert.Single(tx.State.TasksOf(service.Id));
-        Assert.Equal(1_000, tx.State.HeldOn(node.Id).MemoryBytes);
+        Assert.Single(tx.State.GetTasks(service.Id));
+        Assert.Equal(1_000, tx.State.GetReservedResources(node.Id).MemoryBytes);
         Assert.Empty(Store.Current.Services);
         Assert.Empty(tx.Base.Services);
 
         await Store.CommitAsync(tx, Ct);
-        Assert.Single(Store.Current.TasksOn(node.Id));
+        Assert.Single(Store.Current.GetTasksOnNode(node.Id));
     }
 
     [Fact]
@@ -102,9 +102,9 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
         });
 
         var tx = Store.Begin();
-        foreach (var task in tx.State.TasksOf(service.Id))
+        foreach (var task in tx.State.GetTasks(service.Id))
             tx.Remove(task.Id);
-        Assert.Empty(tx.State.TasksOf(service.Id));
+        Assert.Empty(tx.State.GetTasks(service.Id));
         Assert.Empty(tx.State.Tasks);
         Assert.Equal(200, Store.Current.Tasks.Count());
     }
@@ -124,7 +124,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
     [Fact]
     public async Task A_task_never_moves_back()
     {
-        var task = Made.Task(Made.Service("web"), slot: 1, Made.Ids.NextNode(), TaskState.Running);
+        var task = Made.Task(Made.Service("web"), slot: 1, Made.Ids.CreateNodeId(), TaskState.Running);
         await WriteAsync(tx => tx.Put(task));
 
         var refused = Assert.Throws<InvalidOperationException>(() => Store.Begin().Put(SampleObjects.Moved(task, TaskState.Ready)));

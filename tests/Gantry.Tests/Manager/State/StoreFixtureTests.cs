@@ -65,7 +65,7 @@ public sealed class StoreFixtureTests : IDisposable
         await using var again = await OpenAsync(_folder.File("gantry.db"));
         Assert.All(again.Current.Tasks, t => Assert.Equal(DesiredTaskState.Remove, t.Desired));
         using var database = DatabaseConnection.Open(_folder.File("gantry.db"));
-        Assert.Equal(Schema.Version, SchemaUpgrader.VersionOf(database));
+        Assert.Equal(Schema.Version, SchemaUpgrader.ReadVersion(database));
         Assert.Equal(Schema.Tables, database.ReadTexts("SELECT sql FROM sqlite_schema ORDER BY name"));
     }
 
@@ -86,7 +86,7 @@ public sealed class StoreFixtureTests : IDisposable
         System.IO.Path.GetFullPath(System.IO.Path.Combine(System.IO.Path.GetDirectoryName(here) ?? "", "..", "..", "..", "Fixtures", "store", version));
 
     private static Task<StateStore> OpenAsync(string path) =>
-        StateStore.OpenAsync(new SqliteBackend(path), IdGenerator.Seeded(1), new ManualTime(), NullLogger<StateStore>.Instance, Ct);
+        StateStore.OpenAsync(new SqliteBackend(path), IdGenerator.CreateSeeded(1), new ManualTime(), NullLogger<StateStore>.Instance, Ct);
 
     private static async Task FillAsync(StateStore store)
     {
@@ -135,13 +135,13 @@ public sealed class StoreFixtureTests : IDisposable
         using var database = DatabaseConnection.Open(path);
         var value = Encoding.UTF8.GetBytes(
             """{"id":"aaaaaaaaaaaaaaaa","name":"later","state":"hibernating","availability":"active","address":"192.0.2.9","mood":{"good":true},"facts":{"os":"","architecture":"","engineVersion":"","engineApiVersion":"","cpus":0,"memoryBytes":0,"diskBytes":0},"index":1,"createdAt":"2030-01-01T00:00:00+00:00"}""");
-        var name = SqliteRowKey.Of("", "aaaaaaaaaaaaaaaa", stackalloc byte[SqliteRowKey.MostBytes]);
+        var name = SqliteRowKey.Create("", "aaaaaaaaaaaaaaaa", stackalloc byte[SqliteRowKey.MostBytes]);
         using (var insert = database.Prepare("INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (7, ?1, ?2, 3, ?3, ?4)"))
-            insert.Bind(1, name.Place).Bind(2, name.Key).Bind(3, RowChecksum.Of(7, 3, name.Whole, value)).Bind(4, value).Run();
+            insert.Bind(1, name.Place).Bind(2, name.Key).Bind(3, RowChecksum.Compute(7, 3, name.Whole, value)).Bind(4, value).Run();
 
         var revision = new ClusterRevision(database.ReadNumber("SELECT epoch FROM meta"), database.ReadNumber("SELECT revision FROM meta"));
         var objects = database.ReadNumber("SELECT count(*) FROM objects");
-        database.Execute($"UPDATE meta SET objects = {objects}, checksum = {Schema.MetaChecksum(revision, objects)}");
+        database.Execute($"UPDATE meta SET objects = {objects}, checksum = {Schema.ComputeMetaChecksum(revision, objects)}");
     }
 
     private static async Task<string> DescribeAsync(StateStore store)
@@ -149,15 +149,15 @@ public sealed class StoreFixtureTests : IDisposable
         var now = store.Current;
         object[] samples =
         [
-            now.Settings, .. now.Stacks, .. now.Stacks.SelectMany(s => now.RevisionsOf(s.Name)), .. now.Services,
-            .. now.Services.SelectMany(s => now.RevisionsOf(s.Id)), .. now.Tasks, .. now.Nodes, .. now.Networks, .. now.Volumes,
+            now.Settings, .. now.Stacks, .. now.Stacks.SelectMany(s => now.GetRevisions(s.Name)), .. now.Services,
+            .. now.Services.SelectMany(s => now.GetRevisions(s.Id)), .. now.Tasks, .. now.Nodes, .. now.Networks, .. now.Volumes,
             .. now.Deployments, .. now.Registries,
         ];
         var text = new StringBuilder($"revision {now.Revision}\n");
         foreach (var stored in samples)
         {
-            var key = StoredObjectKey.OfObject(stored);
-            text.Append($"{now.ModifiedAt(key)} {key} {Encoding.UTF8.GetString(ObjectTypeRegistry.Of(key.Kind).Write(stored))}\n");
+            var key = StoredObjectKey.FromObject(stored);
+            text.Append($"{now.GetModifiedRevision(key)} {key} {Encoding.UTF8.GetString(ObjectTypeRegistry.GetDescriptor(key.Kind).Write(stored))}\n");
         }
 
         foreach (var told in await store.ReadEventsAsync(new EventQuery(ClusterRevision.None, 100), Ct))

@@ -32,14 +32,14 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
     {
         await using var watch = Store.WatchAsync(Store.Current.Revision, Ct).GetAsyncEnumerator(Ct);
         var next = watch.MoveNextAsync();
-        var changed = Store.ChangedAsync(Store.Current.Revision, Ct);
+        var changed = Store.WaitForChangeAsync(Store.Current.Revision, Ct);
 
         Assert.False(next.IsCompleted);
         Assert.False(changed.IsCompleted);
         await WriteAsync(tx => tx.Put(SampleObjects.Stack("shop")));
 
         Assert.True(await next);
-        Assert.Equal(StoredObjectKey.OfStack("shop"), Assert.Single(watch.Current.Changes).Key);
+        Assert.Equal(StoredObjectKey.FromStack("shop"), Assert.Single(watch.Current.Changes).Key);
         await changed;
     }
 
@@ -113,11 +113,11 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
 
         await Store.RemoveEventsAsync(last.Revision.Number, Ct);
         Assert.Equal("", await ReadAsync(new EventQuery(ClusterRevision.None, 100)));
-        Assert.Equal(["a", "b"], Store.ChangesAfter(seen).SelectMany(s => s.Events).Select(e => e.Message));
+        Assert.Equal(["a", "b"], Store.GetChangesAfter(seen).SelectMany(s => s.Events).Select(e => e.Message));
 
         await ReopenAsync();
-        Assert.Throws<RevisionCompactedException>(() => Store.ChangesAfter(seen));
-        Assert.Empty(Store.ChangesAfter(last.Revision));
+        Assert.Throws<RevisionCompactedException>(() => Store.GetChangesAfter(seen));
+        Assert.Empty(Store.GetChangesAfter(last.Revision));
     }
 
     private Task<Snapshot> WriteEventsAsync(params string[] messages) => WriteAsync(tx =>

@@ -17,7 +17,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
         await Store.CommitAsync(first, Ct);
         var refused = await Assert.ThrowsAsync<StoreConflictException>(async () => await Store.CommitAsync(second, Ct));
 
-        Assert.Equal(StoredObjectKey.OfStack("shop"), refused.Key);
+        Assert.Equal(StoredObjectKey.FromStack("shop"), refused.Key);
         Assert.Contains("stack 'shop'", refused.Message);
         Assert.Equal(2, Store.Current.FindStack("shop")?.Revision);
     }
@@ -33,8 +33,8 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
         var after = await Store.CommitAsync(second, Ct);
 
         Assert.Equal(["blog", "shop"], after.Stacks.Select(s => s.Name));
-        Assert.Equal(after.Revision, after.ModifiedAt(StoredObjectKey.OfStack("shop")));
-        Assert.True(after.Revision.IsAfter(after.ModifiedAt(StoredObjectKey.OfStack("blog")) ?? after.Revision));
+        Assert.Equal(after.Revision, after.GetModifiedRevision(StoredObjectKey.FromStack("shop")));
+        Assert.True(after.Revision.IsAfter(after.GetModifiedRevision(StoredObjectKey.FromStack("blog")) ?? after.Revision));
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     {
         await WriteAsync(tx => tx.Put(SampleObjects.Stack("shop")));
         var tx = Store.Begin();
-        tx.ExpectUnchanged(StoredObjectKey.OfStack("shop"));
+        tx.ExpectUnchanged(StoredObjectKey.FromStack("shop"));
         tx.Put(SampleObjects.Network("shop_default"));
 
         await WriteAsync(other => other.Remove(SampleObjects.Stack("shop")));
@@ -55,13 +55,13 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     public async Task What_must_be_absent_may_not_appear_meanwhile()
     {
         var tx = Store.Begin();
-        tx.ExpectAbsent(StoredObjectKey.OfStack("shop"));
+        tx.ExpectAbsent(StoredObjectKey.FromStack("shop"));
         tx.Put(SampleObjects.Network("shop_default"));
 
         await WriteAsync(other => other.Put(SampleObjects.Stack("shop")));
 
         await Assert.ThrowsAsync<StoreConflictException>(async () => await Store.CommitAsync(tx, Ct));
-        Assert.Throws<StoreConflictException>(() => Store.Begin().ExpectAbsent(StoredObjectKey.OfStack("shop")));
+        Assert.Throws<StoreConflictException>(() => Store.Begin().ExpectAbsent(StoredObjectKey.FromStack("shop")));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
 
         await Assert.ThrowsAsync<StoreConflictException>(async () => await Store.CommitAsync(second, Ct));
         Assert.Throws<InvalidOperationException>(() => Store.Begin().Put(Made.Service("web")));
-        Assert.Single(Store.Current.ServicesOf("shop"));
+        Assert.Single(Store.Current.GetServices("shop"));
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     [Fact]
     public async Task A_refused_move_is_counted_once_though_its_update_runs_twice()
     {
-        var ended = Made.Task(Made.Service("web"), slot: 1, Made.Ids.NextNode(), TaskState.Failed);
+        var ended = Made.Task(Made.Service("web"), slot: 1, Made.Ids.CreateNodeId(), TaskState.Failed);
         await WriteAsync(tx => tx.Put(SampleObjects.Stack("shop", revision: 0)));
         var attempts = 0;
 
@@ -162,7 +162,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
 
         Assert.Equal(200, Store.Current.Stacks.Count());
         Assert.Equal(Enumerable.Range(1, 200).Select(n => start + n), commits.Select(c => c.Revision.Number).Order());
-        Assert.All(commits.Index(), c => Assert.Equal(c.Item.Revision, c.Item.ModifiedAt(StoredObjectKey.OfStack($"s{c.Index}"))));
+        Assert.All(commits.Index(), c => Assert.Equal(c.Item.Revision, c.Item.GetModifiedRevision(StoredObjectKey.FromStack($"s{c.Index}"))));
         await ReopenAsync();
         Assert.Equal(200, Store.Current.Stacks.Count());
     }
@@ -172,21 +172,21 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     {
         var service = Made.Service("web");
         var task = Made.Task(service, slot: 1, node: null, TaskState.Pending);
-        var node = Made.Ids.NextNode();
+        var node = Made.Ids.CreateNodeId();
         await WriteAsync(tx => tx.Put(task));
         List<Task<Snapshot>> commits = [];
 
         // So many that some become durable together: where a task's row lies changes within one batch.
-        HandIn(tx => tx.Put(Stored(tx) with { NodeId = node, Observed = task.Observed with { State = TaskState.Assigned } }));
+        HandIn(tx => tx.Put(GetStored(tx) with { NodeId = node, Observed = task.Observed with { State = TaskState.Assigned } }));
         for (var restarts = 1; restarts <= 50; restarts++)
-            HandIn(tx => tx.Put(Stored(tx) with { RestartCount = Stored(tx).RestartCount + 1 }));
+            HandIn(tx => tx.Put(GetStored(tx) with { RestartCount = GetStored(tx).RestartCount + 1 }));
         var written = await Task.WhenAll(commits);
 
         Assert.Equal(written.Select(w => w.Revision.Number).Order(), written.Select(w => w.Revision.Number));
         await ReopenAsync();
-        Assert.Equal(50, Assert.Single(Store.Current.TasksOn(node)).RestartCount);
+        Assert.Equal(50, Assert.Single(Store.Current.GetTasksOnNode(node)).RestartCount);
 
-        ServiceTask Stored(Transaction tx) => tx.Find(task.Id) ?? throw new InvalidOperationException("Not there.");
+        ServiceTask GetStored(Transaction tx) => tx.Find(task.Id) ?? throw new InvalidOperationException("Not there.");
 
         void HandIn(Action<Transaction> change)
         {

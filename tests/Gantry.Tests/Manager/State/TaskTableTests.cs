@@ -50,8 +50,8 @@ public sealed class TaskTableTests
     [Fact]
     public async Task Numbers_are_given_once_though_several_ask_at_once()
     {
-        var ids = IdGenerator.Seeded(1);
-        var added = Enumerable.Range(0, 20_000).Select(_ => ids.NextTask().Value).ToList();
+        var ids = IdGenerator.CreateSeeded(1);
+        var added = Enumerable.Range(0, 20_000).Select(_ => ids.CreateTaskId().Value).ToList();
         var numbers = new TaskRowNumbers();
 
         var given = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() => added.ConvertAll(numbers.FindOrAdd))));
@@ -59,6 +59,6 @@ public sealed class TaskTableTests
         Assert.All(given, one => Assert.Equal(given[0], one));
         Assert.Equal(Enumerable.Range(0, added.Count), given[0].Order());
         Assert.Equal(given[0], added.ConvertAll(numbers.Find));
-        Assert.Equal(-1, numbers.Find(ids.NextTask().Value));
+        Assert.Equal(-1, numbers.Find(ids.CreateTaskId().Value));
     }
 }

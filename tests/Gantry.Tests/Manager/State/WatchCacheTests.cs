@@ -10,14 +10,14 @@ public sealed class WatchCacheTests
     public void A_watcher_that_falls_behind_the_window_is_told_to_list_again()
     {
         var window = new WatchCache(Start);
-        Assert.Empty(window.After(Start, Start));
+        Assert.Empty(window.GetChangesAfter(Start, Start));
 
         var last = Start;
         for (; last.Number < 20_000; last = last.Next)
             window.Add(new ChangeSet(last.Next, [], []));
 
-        Assert.Throws<RevisionCompactedException>(() => window.After(Start, last));
-        Assert.Equal(last, Assert.Single(window.After(last with { Number = last.Number - 1 }, last)).Revision);
+        Assert.Throws<RevisionCompactedException>(() => window.GetChangesAfter(Start, last));
+        Assert.Equal(last, Assert.Single(window.GetChangesAfter(last with { Number = last.Number - 1 }, last)).Revision);
     }
 
     [Fact]
@@ -30,8 +30,8 @@ public sealed class WatchCacheTests
         for (; last.Number < 100; last = last.Next)
             window.Add(new ChangeSet(last.Next, changes, []));
 
-        Assert.Throws<RevisionCompactedException>(() => window.After(Start, last));
-        Assert.Equal(20, window.After(last with { Number = last.Number - 20 }, last).Count);
+        Assert.Throws<RevisionCompactedException>(() => window.GetChangesAfter(Start, last));
+        Assert.Equal(20, window.GetChangesAfter(last with { Number = last.Number - 20 }, last).Count);
     }
 
     [Fact]
@@ -40,6 +40,6 @@ public sealed class WatchCacheTests
         var window = new WatchCache(Start);
         window.Add(new ChangeSet(Start.Next, [], []));
 
-        Assert.Empty(window.After(Start, Start));
+        Assert.Empty(window.GetChangesAfter(Start, Start));
     }
 }

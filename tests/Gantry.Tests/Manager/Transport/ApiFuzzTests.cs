@@ -39,18 +39,18 @@ public sealed class ApiFuzzTests
     // A new cluster now and then: the requests remove what there is to ask about.
     private static async Task RunAsync(Random random, int count, int seed)
     {
-        await using var rig = await DryRunTests.PreparedAsync();
+        await using var rig = await DryRunTests.PrepareRigAsync();
         var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(Secret));
         (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/shop", $$"""{"value":"{{encoded}}"}""")).EnsureSuccessStatusCode().Dispose();
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", $$"""{"username":"ann","password":"{{Secret}}"}""")).EnsureSuccessStatusCode().Dispose();
-        var routes = ApiRoute.Of(rig);
+        var routes = ApiRoute.ListAll(rig);
         for (var i = 0; i < count; i++)
         {
             var route = routes[random.Next(routes.Count)];
             rig.Rights = Rights[random.Next(Rights.Length)];
             using var request = new HttpRequestMessage(route.Method, Path(random, route) + Query(random, route.Rule));
             foreach (var header in Headers.Where(_ => random.Next(12) == 0))
-                request.Headers.TryAddWithoutValidation(header, Escaped(random));
+                request.Headers.TryAddWithoutValidation(header, PickEscapedWord(random));
             if (random.Next(8) == 0)
                 request.Headers.Add("X-Caller", "nobody");
             var body = Body(random, route.Body ?? "{}");
@@ -74,16 +74,16 @@ public sealed class ApiFuzzTests
     }
 
     private static string Path(Random random, ApiRoute route) => string.Join('/', (random.Next(3) > 0 ? route.Path : route.Pattern).Split('/')
-        .Select((part, index) => part.StartsWith('{') || (index > 1 && random.Next(40) == 0) ? Escaped(random) : part));
+        .Select((part, index) => part.StartsWith('{') || (index > 1 && random.Next(40) == 0) ? PickEscapedWord(random) : part));
 
     private static string Query(Random random, RouteMetadata rule)
     {
         var names = rule.Query.Select(q => q.Name).Where(_ => random.Next(3) == 0).Concat(random.Next(20) == 0 ? ["nope"] : Array.Empty<string>()).ToList();
-        return names.Count == 0 ? "" : $"?{string.Join('&', names.Select(n => $"{n}={Escaped(random)}"))}";
+        return names.Count == 0 ? "" : $"?{string.Join('&', names.Select(n => $"{n}={PickEscapedWord(random)}"))}";
     }
 
     // Some words are escaped already, and stay so.
-    private static string Escaped(Random random) => Words[random.Next(Words.Length)] is var word && word.StartsWith('%') ? word : Uri.EscapeDataString(word);
+    private static string PickEscapedWord(Random random) => Words[random.Next(Words.Length)] is var word && word.StartsWith('%') ? word : Uri.EscapeDataString(word);
 
     private static string Body(Random random, string valid)
     {
@@ -91,11 +91,11 @@ public sealed class ApiFuzzTests
             return valid[..random.Next(valid.Length + 1)] + Words[random.Next(Words.Length)];
         var body = JsonNode.Parse(valid);
         for (var i = random.Next(4); i > 0; i--)
-            body = Changed(random, body);
+            body = Mutate(random, body);
         return body?.ToJsonString() ?? "null";
     }
 
-    private static JsonNode? Changed(Random random, JsonNode? node)
+    private static JsonNode? Mutate(Random random, JsonNode? node)
     {
         switch (node)
         {
@@ -104,13 +104,13 @@ public sealed class ApiFuzzTests
                 var member = members[name];
                 members.Remove(name);
                 if (random.Next(8) > 0)
-                    members[random.Next(30) == 0 ? Words[random.Next(Words.Length)] : name] = Changed(random, member);
+                    members[random.Next(30) == 0 ? Words[random.Next(Words.Length)] : name] = Mutate(random, member);
                 return members;
             case JsonArray { Count: > 0 } items when random.Next(4) > 0:
                 var index = random.Next(items.Count);
                 var item = items[index];
                 items.RemoveAt(index);
-                items.Insert(index, Changed(random, item));
+                items.Insert(index, Mutate(random, item));
                 return items;
             default:
                 return Any(random, depth: 0);

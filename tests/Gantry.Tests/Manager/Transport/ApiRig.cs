@@ -67,7 +67,7 @@ internal sealed class ApiRig : IAsyncDisposable
 
     public static async Task<ApiRig> StartAsync()
     {
-        var (ids, backend) = (IdGenerator.Seeded(1), new MemoryBackend());
+        var (ids, backend) = (IdGenerator.CreateSeeded(1), new MemoryBackend());
         var rig = new ApiRig(backend, await StateStore.OpenAsync(backend, ids, TimeProvider.System, NullLogger<StateStore>.Instance, Ct));
         await rig.AddNodeAsync(ids);
         rig._loops.Add(new ReconcileLoop(rig.Store, (tx, look, now) => ReconcileRound.Advance(tx, look, now, ids), TimeProvider.System, NullLogger<ReconcileLoop>.Instance).RunAsync(rig._ending.Token));
@@ -129,14 +129,14 @@ internal sealed class ApiRig : IAsyncDisposable
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         patience.CancelAfter(TimeSpan.FromSeconds(seconds));
         for (var state = Store.Current; !isSo(state); state = Store.Current)
-            await Store.ChangedAsync(state.Revision, patience.Token);
+            await Store.WaitForChangeAsync(state.Revision, patience.Token);
     }
 
     public Task WhenInServiceAsync(string stack, int tasks) =>
-        WhenAsync(state => state.ServicesOf(stack).SelectMany(s => state.TasksOf(s.Id)).Count(t => t.IsInService) == tasks);
+        WhenAsync(state => state.GetServices(stack).SelectMany(s => state.GetTasks(s.Id)).Count(t => t.IsInService) == tasks);
 
     /// <summary>Stack shop with its one service web, at rest.</summary>
-    public async Task DeployedAsync()
+    public async Task DeployShopAsync()
     {
         (await DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
         await WhenInServiceAsync("shop", 1);
@@ -177,24 +177,24 @@ internal sealed class ApiRig : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenUnixSocket(SocketPath, listen => listen.Protocols = HttpProtocols.Http1));
         var streams = new WorkerStreamOpener((_, request, _) => Task.FromResult(Worker(request)), ids);
-        var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.In(_folder.FullName), TimeProvider.System.GetUtcNow());
+        var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName), TimeProvider.System.GetUtcNow());
         var inbox = new TaskStatusInbox(Store, TimeProvider.System, NullLogger<TaskStatusInbox>.Instance);
         await inbox.StartAsync(Ct);
         _inbox = inbox;
         var link = new WorkerSessions(
             Store, inbox, new NodeRecordUpdater(Store, TimeProvider.System), new NodeHeartbeatTracker(TimeProvider.System), Usages, new PendingWorkerStreams(), _ => null, value => value,
             () => Managers, authority, new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), TimeProvider.System);
-        var seals = EventSealSigner.Open(EncryptionKeyStore.In(_folder.FullName));
+        var seals = EventSealSigner.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName));
         var node = Store.Current.Nodes.First().Id;
         var system = new ServerRuntimeStatus("1.2.3", "memory", TimeProvider.System.GetUtcNow(), () => node, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([new ServerSelfCheckResult("engine", null)]));
-        var keys = EncryptionKeyStore.In(_folder.FullName);
+        var keys = EncryptionKeyStore.FromDataDirectory(_folder.FullName);
         var api = new ControlApiDependencies(Store, streams, system, authority, link, Usages, () => Managers, TimeProvider.System);
         builder.Services.AddControlApi(api, ids, keys, new DataKeyCipher([new byte[32]], _ => { }), [new ServerListeningPort(4000, "tcp", null, "the control API")]).AddSingleton(new EventIntegrityVerifier(Store, seals));
         App = builder.Build();
         var callers = new RequestAuthenticator(AdminToken.Open(keys), App.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, Store, TimeProvider.System));
         App.MapControlApi(
             http => http.Request.Headers["X-Caller"] == "nobody" ? null
-                : http.Request.Headers.Authorization.Count + http.Request.Headers.Cookie.Count > 0 ? callers.OfUser(http)
+                : http.Request.Headers.Authorization.Count + http.Request.Headers.Cookie.Count > 0 ? callers.AuthenticateUser(http)
                 : new Caller("ann", Rights) { Node = Node });
         await App.StartAsync(Ct);
         Http = new HttpClient(Handler()) { BaseAddress = new Uri("http://localhost") };
@@ -215,7 +215,7 @@ internal sealed class ApiRig : IAsyncDisposable
             tx =>
             {
                 var facts = ReportedNodeProperties.Unknown with { Os = "linux", Architecture = "amd64", Cpus = 4, MemoryBytes = 4L << 30, EngineVersion = "20.10.24" };
-                tx.Put(new Node(ids.NextNode(), "n1", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", facts, 0, TimeProvider.System.GetUtcNow()) { IsManager = true });
+                tx.Put(new Node(ids.CreateNodeId(), "n1", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", facts, 0, TimeProvider.System.GetUtcNow()) { IsManager = true });
             },
             Ct);
 
@@ -230,7 +230,7 @@ internal sealed class ApiRig : IAsyncDisposable
                     WorkerSimulator.Apply(tx, [.. tx.State.Tasks], TimeProvider.System.GetUtcNow());
                 },
                 _ending.Token);
-            await Store.ChangedAsync(seen, _ending.Token);
+            await Store.WaitForChangeAsync(seen, _ending.Token);
         }
     }
 }

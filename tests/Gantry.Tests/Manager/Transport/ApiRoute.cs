@@ -11,10 +11,10 @@ internal sealed record ApiRoute(HttpMethod Method, string Pattern, RouteMetadata
     /// <summary>Null: none.</summary>
     public string? Body => DryRunTests.Bodies.GetValueOrDefault($"{Method} {Pattern}") is { Length: > 0 } body ? body : null;
 
-    /// <summary>Names what <see cref="DryRunTests.PreparedAsync"/> has made.</summary>
-    public string Path => DryRunTests.Filled(Pattern).Replace("{task}", "shop_web.1", StringComparison.Ordinal).Replace("{network}", "shop_default", StringComparison.Ordinal);
+    /// <summary>Names what <see cref="DryRunTests.PrepareRigAsync"/> has made.</summary>
+    public string Path => DryRunTests.FillPattern(Pattern).Replace("{task}", "shop_web.1", StringComparison.Ordinal).Replace("{network}", "shop_default", StringComparison.Ordinal);
 
-    public static IReadOnlyList<ApiRoute> Of(ApiRig rig) =>
+    public static IReadOnlyList<ApiRoute> ListAll(ApiRig rig) =>
     [
         .. from endpoint in rig.App.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
            let rule = endpoint.Metadata.GetRequiredMetadata<RouteMetadata>()

@@ -25,7 +25,7 @@ public sealed class AttackTests
     /// <summary>Ends the connection after its answer.</summary>
     private const string Last = "DELETE /v1/users/ann HTTP/1.1\r\nHost: localhost\r\nX-Caller: nobody\r\nConnection: close\r\n\r\n";
 
-    /// <summary>Changes for which <see cref="DryRunTests.PreparedAsync"/> may leave nothing to do, and one that only asks.</summary>
+    /// <summary>Changes for which <see cref="DryRunTests.PrepareRigAsync"/> may leave nothing to do, and one that only asks.</summary>
     private static readonly string[] NothingToDo =
     [
         "DELETE /v1/secrets/{name}",
@@ -65,14 +65,14 @@ public sealed class AttackTests
     [Fact]
     public async Task Each_role_may_use_the_routes_of_the_documented_matrix_and_no_others()
     {
-        await using var rig = await DryRunTests.PreparedAsync();
+        await using var rig = await DryRunTests.PrepareRigAsync();
         string[] roles = ["viewer", "deployer", "operator", "admin"];
         List<(string, string)> callers = [("X-Caller", "nobody")];
         foreach (var role in roles)
             callers.Add(("Authorization", await UserTests.TokenAsync(rig, $"a-{role}", role)));
 
         var table = new StringBuilder($"# Routes and roles\n\nWho may use which route of the API. A test asks a running server with a token of each role, and writes this table.\n\n| route | no login | {string.Join(" | ", roles)} |\n|---|---|---|---|---|---|\n");
-        foreach (var route in ApiRoute.Of(rig).OrderBy(r => r.Pattern, StringComparer.Ordinal).ThenBy(r => r.Method.Method, StringComparer.Ordinal))
+        foreach (var route in ApiRoute.ListAll(rig).OrderBy(r => r.Pattern, StringComparer.Ordinal).ThenBy(r => r.Method.Method, StringComparer.Ordinal))
         {
             table.Append(CultureInfo.InvariantCulture, $"| `{route}` |");
             foreach (var caller in callers)
@@ -96,13 +96,13 @@ public sealed class AttackTests
     [Fact]
     public async Task A_role_in_one_stack_opens_nothing_of_another_on_any_route()
     {
-        await using var rig = await DryRunTests.PreparedAsync();
+        await using var rig = await DryRunTests.PrepareRigAsync();
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}""")).EnsureSuccessStatusCode().Dispose();
         var eve = await TokenAsync(rig, "eve");
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(rig, "/v1/me", eve));
         var revision = rig.Store.Current.Revision;
 
-        foreach (var route in ApiRoute.Of(rig).Where(r => r.Rule.Access > AccessLevel.Self))
+        foreach (var route in ApiRoute.ListAll(rig).Where(r => r.Rule.Access > AccessLevel.Self))
         {
             using var answer = await rig.SendAsync(route.Method, route.Path, route.Body, eve);
 
@@ -112,7 +112,7 @@ public sealed class AttackTests
         }
 
         // Only that eve tried is on record.
-        Assert.Empty(rig.Store.ChangesAfter(revision).SelectMany(s => s.Changes));
+        Assert.Empty(rig.Store.GetChangesAfter(revision).SelectMany(s => s.Changes));
     }
 
     /// <summary>S04 and S05: other ways to write a path or a method.</summary>
@@ -131,7 +131,7 @@ public sealed class AttackTests
     public async Task A_path_written_otherwise_leads_nowhere_else(string request, int status)
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}""")).EnsureSuccessStatusCode().Dispose();
         var (name, token) = await TokenAsync(rig, "eve");
 
@@ -156,7 +156,7 @@ public sealed class AttackTests
 
         (await rig.DeployAsync("vault", "services: {web: {image: web:1}}")).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("vault", 1);
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
 
         for (var line = ""; !line.Contains("shop", StringComparison.Ordinal);)
         {
@@ -192,7 +192,7 @@ public sealed class AttackTests
     public async Task A_cookie_changes_something_only_for_our_own_page()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         var cookie = await SessionAsync(rig);
 
         foreach (var (headers, isOwn) in Pages)
@@ -289,14 +289,14 @@ public sealed class AttackTests
     [Fact]
     public async Task No_route_returns_the_value_of_a_secret()
     {
-        await using var rig = await DryRunTests.PreparedAsync();
+        await using var rig = await DryRunTests.PrepareRigAsync();
         const string Value = "canary-4711";
         var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(Value));
         (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/shop", $$"""{"value":"{{encoded}}"}""")).EnsureSuccessStatusCode().Dispose();
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", $$"""{"username":"ann","password":"{{Value}}"}""")).EnsureSuccessStatusCode().Dispose();
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", $$"""{"password":"{{Value}}"}""")).EnsureSuccessStatusCode().Dispose();
 
-        foreach (var route in ApiRoute.Of(rig).Where(r => r.Method == HttpMethod.Get))
+        foreach (var route in ApiRoute.ListAll(rig).Where(r => r.Method == HttpMethod.Get))
         {
             using var answer = await rig.SendAsync(route.Method, route.Path);
             var text = await answer.Content.ReadAsStringAsync(Ct);
@@ -308,15 +308,15 @@ public sealed class AttackTests
     [Fact]
     public async Task Every_change_leaves_an_event_with_the_name_of_who_made_it()
     {
-        await using var rig = await DryRunTests.PreparedAsync();
+        await using var rig = await DryRunTests.PrepareRigAsync();
         List<string> silent = [];
 
         // What others need is removed after them.
-        foreach (var route in ApiRoute.Of(rig).Where(r => r.Method != HttpMethod.Get && r.Rule.Access > AccessLevel.Self).OrderBy(r => r.Method == HttpMethod.Delete).ThenBy(r => r.Pattern.Contains("/stacks/", StringComparison.Ordinal)))
+        foreach (var route in ApiRoute.ListAll(rig).Where(r => r.Method != HttpMethod.Get && r.Rule.Access > AccessLevel.Self).OrderBy(r => r.Method == HttpMethod.Delete).ThenBy(r => r.Pattern.Contains("/stacks/", StringComparison.Ordinal)))
         {
             var before = rig.Store.Current.Revision;
             using var answer = await rig.SendAsync(route.Method, route.Path, route.Body);
-            if (!answer.IsSuccessStatusCode || rig.Store.ChangesAfter(before).SelectMany(s => s.Events).All(e => (e.Actor, e.Address) != ("ann", "local")))
+            if (!answer.IsSuccessStatusCode || rig.Store.GetChangesAfter(before).SelectMany(s => s.Events).All(e => (e.Actor, e.Address) != ("ann", "local")))
                 silent.Add($"{route}");
         }
 
@@ -335,8 +335,8 @@ public sealed class AttackTests
         using var refused = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n1", null, vera);
 
         Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
-        await rig.WhenAsync(_ => rig.Store.ChangesAfter(before).SelectMany(s => s.Events).Any());
-        var told = Assert.Single(rig.Store.ChangesAfter(before).SelectMany(s => s.Events));
+        await rig.WhenAsync(_ => rig.Store.GetChangesAfter(before).SelectMany(s => s.Events).Any());
+        var told = Assert.Single(rig.Store.GetChangesAfter(before).SelectMany(s => s.Events));
         Assert.Equal((EventType.RequestRefused, "vera", "local"), (told.Type, told.Actor, told.Address));
         Assert.Contains("DELETE /v1/nodes/n1", told.Message, StringComparison.Ordinal);
     }

@@ -117,7 +117,7 @@ public sealed class ControlApiDependenciesTests
     public async Task A_dry_run_tells_what_would_change_and_changes_nothing(string method, string path, bool hasBody)
     {
         await using var rig = await ApiRig.StartAsync();
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
         var revision = rig.Store.Current.Revision;
         var body = hasBody ? System.Text.Json.JsonSerializer.Serialize(ApiRig.Compose(Web.Replace("web:1", "web:2", StringComparison.Ordinal)), ApiJsonContext.Default.DeployRequest) : null;
 
@@ -134,7 +134,7 @@ public sealed class ControlApiDependenciesTests
     public async Task A_stacks_etag_guards_it_against_what_somebody_else_did()
     {
         await using var rig = await ApiRig.StartAsync();
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
         var etag = await rig.ETagAsync("/v1/stacks/shop");
         var other = Web.Replace("web:1", "web:2", StringComparison.Ordinal);
 
@@ -151,7 +151,7 @@ public sealed class ControlApiDependenciesTests
     public async Task A_stacks_etag_is_another_one_after_any_change()
     {
         await using var rig = await ApiRig.StartAsync();
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
         var seen = ("If-Match", await rig.ETagAsync("/v1/stacks/shop"));
 
         using var first = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop", null, seen);
@@ -171,7 +171,7 @@ public sealed class ControlApiDependenciesTests
     public async Task A_stack_that_was_made_anew_is_not_the_one_that_was_read()
     {
         await using var rig = await ApiRig.StartAsync();
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
         var seen = ("If-Match", await rig.ETagAsync("/v1/stacks/shop"));
 
         using var removal = await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop", null, seen);
@@ -202,7 +202,7 @@ public sealed class ControlApiDependenciesTests
     public async Task A_services_etag_guards_it_against_what_somebody_else_did()
     {
         await using var rig = await ApiRig.StartAsync();
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
         var etag = await rig.ETagAsync("/v1/services/shop_web");
 
         using var first = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":3}""", ("If-Match", etag));
@@ -216,7 +216,7 @@ public sealed class ControlApiDependenciesTests
     public async Task A_reading_is_never_older_than_the_change_before_it()
     {
         await using var rig = await ApiRig.StartAsync();
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
         for (var replicas = 3; replicas < 8; replicas++)
         {
             (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", $$"""{"replicas":{{replicas}}}""")).Dispose();
@@ -228,7 +228,7 @@ public sealed class ControlApiDependenciesTests
     public async Task A_repeated_request_with_its_key_is_done_once()
     {
         await using var rig = await ApiRig.StartAsync();
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
 
         var first = await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")), ApiJsonContext.Default.StackChangeResponse);
         var second = await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")), ApiJsonContext.Default.StackChangeResponse);
@@ -245,7 +245,7 @@ public sealed class ControlApiDependenciesTests
         await using var rig = await ApiRig.StartAsync();
         using var missing = await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop", null, ("Idempotency-Key", "k1"));
         Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
 
         using var again = await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop", null, ("Idempotency-Key", "k1"));
 
@@ -269,7 +269,7 @@ public sealed class ControlApiDependenciesTests
     public async Task Scaling_updating_stopping_and_starting_reach_the_tasks()
     {
         await using var rig = await ApiRig.StartAsync();
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
 
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/scale", """{"replicas":4}""")).Dispose();
         await rig.WhenInServiceAsync("shop", 4);
@@ -290,7 +290,7 @@ public sealed class ControlApiDependenciesTests
     public async Task A_deploy_says_which_overrides_give_way(string query)
     {
         await using var rig = await ApiRig.StartAsync();
-        await DeployedAsync(rig);
+        await DeployShopAsync(rig);
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/scale", """{"replicas":3}""")).Dispose();
         await rig.WhenInServiceAsync("shop", 3);
         var tasks = await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem);
@@ -313,7 +313,7 @@ public sealed class ControlApiDependenciesTests
         Assert.Equal((Model.Nodes.NodeAvailability.Drain, "eu"), (node.Availability, node.Labels["zone"]));
     }
 
-    private static async Task DeployedAsync(ApiRig rig)
+    private static async Task DeployShopAsync(ApiRig rig)
     {
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WhenInServiceAsync("shop", 2);

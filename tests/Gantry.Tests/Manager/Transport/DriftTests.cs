@@ -22,7 +22,7 @@ public sealed class DriftTests
     [Fact]
     public async Task Every_plan_and_every_deploy_warns_of_it_and_none_fails_for_it()
     {
-        await using var rig = await MadeAsync(PlainNetwork, PlainVolume);
+        await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
 
         var changed = await StrictAsync(rig);
         await rig.WhenThroughAsync();
@@ -49,7 +49,7 @@ public sealed class DriftTests
     [Fact]
     public async Task Reads_show_it_until_it_is_made_anew()
     {
-        await using var rig = await MadeAsync(PlainNetwork, PlainVolume);
+        await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WhenThroughAsync();
 
@@ -59,7 +59,7 @@ public sealed class DriftTests
         Assert.Equal("internal: false → true; options: +com.docker.network.driver.mtu", network.Drift["n1"]);
         Assert.Equal("options: +o +type", volume.Drift["n1"]);
 
-        await SayAsync(rig, rig.Store.Current.FindNetwork("shop_back")!.Spec with { Subnet = "10.128.0.0/25" }, rig.Store.Current.FindVolume("shop_data")!.Spec);
+        await ReportAsync(rig, rig.Store.Current.FindNetwork("shop_back")!.Spec with { Subnet = "10.128.0.0/25" }, rig.Store.Current.FindVolume("shop_data")!.Spec);
 
         Assert.Empty((await rig.GetAsync("/v1/networks/shop_back", ApiJsonContext.Default.NetworkItem)).Drift);
         Assert.Empty((await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Drift);
@@ -69,7 +69,7 @@ public sealed class DriftTests
     [Fact]
     public async Task A_range_of_the_file_that_came_too_late_is_told()
     {
-        await using var rig = await MadeAsync(PlainNetwork, PlainVolume);
+        await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
 
         var answer = await ApiRig.ReadAsync(
             await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back], tmpfs: /data}}\nnetworks: {back: {ipam: {config: [{subnet: 10.20.0.0/24}]}}}"),
@@ -81,7 +81,7 @@ public sealed class DriftTests
     [Fact]
     public async Task A_volume_of_somebody_else_is_theirs_to_remove()
     {
-        await using var rig = await MadeAsync(PlainNetwork, PlainVolume with { Labels = new Dictionary<string, string> { ["theirs"] = "1" } }, "shop_data");
+        await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume with { Labels = new Dictionary<string, string> { ["theirs"] = "1" } }, "shop_data");
 
         var answer = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.StackChangeResponse);
 
@@ -89,18 +89,18 @@ public sealed class DriftTests
         Assert.Contains("'docker volume rm shop_data' on n1", answer.Warnings[1], StringComparison.Ordinal);
     }
 
-    private static async Task<ApiRig> MadeAsync(NetworkSpec network, VolumeSpec volume, params string[] foreign)
+    private static async Task<ApiRig> CreateRigAsync(NetworkSpec network, VolumeSpec volume, params string[] foreign)
     {
         var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back], volumes: [data:/data]}}\nnetworks: {back: {}}\nvolumes: {data: {}}")).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
         await rig.WhenThroughAsync();
-        await SayAsync(rig, network, volume, foreign);
+        await ReportAsync(rig, network, volume, foreign);
         return rig;
     }
 
     /// <summary>As a heartbeat does it.</summary>
-    private static async Task SayAsync(ApiRig rig, NetworkSpec network, VolumeSpec volume, params string[] foreign) => await rig.Store.UpdateAsync(
+    private static async Task ReportAsync(ApiRig rig, NetworkSpec network, VolumeSpec volume, params string[] foreign) => await rig.Store.UpdateAsync(
         tx => tx.Put(tx.State.FindNode("n1")! with { MadeNetworks = [network], MadeVolumes = [volume], ForeignVolumes = foreign }), Ct);
 
     private static async Task<StackChangeResponse> StrictAsync(ApiRig rig)

@@ -52,7 +52,7 @@ public sealed partial class DryRunTests
         ["POST /v1/rebalance"] = """{"moves":3}""",
         ["PUT /v1/registries/{host}"] = """{"username":"ann","password":"new"}""",
         ["DELETE /v1/registries/{host}"] = "",
-        ["PUT /v1/certificates/{name}"] = JsonSerializer.Serialize(TestCertificate.For("a.test"), ApiJsonContext.Default.PutCertificateRequest),
+        ["PUT /v1/certificates/{name}"] = JsonSerializer.Serialize(TestCertificate.Create("a.test"), ApiJsonContext.Default.PutCertificateRequest),
         ["DELETE /v1/certificates/{name}"] = "",
         ["POST /v1/services/{service}/ingress/pause"] = "",
         ["POST /v1/services/{service}/ingress/resume"] = "",
@@ -87,7 +87,7 @@ public sealed partial class DryRunTests
     [Fact]
     public async Task No_change_that_is_only_asked_for_as_a_dry_run_moves_the_store()
     {
-        await using var rig = await PreparedAsync();
+        await using var rig = await PrepareRigAsync();
 
         foreach (var (method, pattern) in Changes(rig))
         {
@@ -96,7 +96,7 @@ public sealed partial class DryRunTests
                 await StopAsync(rig);
             var revision = rig.Store.Current.Revision;
 
-            using var answer = await rig.SendAsync(method, $"{Filled(pattern)}?dryRun=true", body.Length > 0 ? body : null);
+            using var answer = await rig.SendAsync(method, $"{FillPattern(pattern)}?dryRun=true", body.Length > 0 ? body : null);
 
             var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
             Assert.True(answer.StatusCode == (NeedsHistory(pattern) || NeedsTrouble(method, pattern) ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.OK), $"{method} {pattern} answered {(int)answer.StatusCode}: {text}");
@@ -152,11 +152,11 @@ public sealed partial class DryRunTests
     private static bool NeedsTrouble(HttpMethod method, string pattern) =>
         $"{method} {pattern}" is "POST /v1/volumes/{volume}/reset" or "DELETE /v1/volumes/{volume}/move";
 
-    internal static async Task<ApiRig> PreparedAsync()
+    internal static async Task<ApiRig> PrepareRigAsync()
     {
         var rig = await ApiRig.StartAsync();
         rig.Worker = request => new MemoryStream(request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(new ResolvedImage($"sha256:{new string('1', 64)}", Problem: null)) : []);
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1, x-gantry: {ingress: {host: a.test, port: 80}}}, nightly: {image: web:1, deploy: {placement: {constraints: [node.hostname == none]}}, x-gantry: {ingress: {host: b.test, port: 80}, cron: {schedule: '@yearly'}}}}")).Dispose();
         await rig.WhenThroughAsync();
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"old"}""")).EnsureSuccessStatusCode().Dispose();
@@ -209,7 +209,7 @@ public sealed partial class DryRunTests
         where !endpoint.RoutePattern.RawText!.StartsWith("/v1/log", StringComparison.Ordinal)
         select (endpoint.RoutePattern.RawText!, endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods, rule);
 
-    internal static string Filled(string pattern) => pattern
+    internal static string FillPattern(string pattern) => pattern
         .Replace("{name}", "shop", StringComparison.Ordinal)
         .Replace("{deployment}", "shop", StringComparison.Ordinal)
         .Replace("{service}", JobVerb().IsMatch(pattern) ? "nightly" : "web", StringComparison.Ordinal)

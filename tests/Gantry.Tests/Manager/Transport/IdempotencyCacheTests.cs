@@ -54,8 +54,8 @@ public sealed class IdempotencyCacheTests
     public async Task Two_at_once_make_one_change_and_get_one_answer()
     {
         var gate = new TaskCompletionSource<ApiResponse>();
-        var first = _requests.OnceAsync(Request("k"), () => CountAsync(gate.Task));
-        var second = _requests.OnceAsync(Request("k"), () => CountAsync(gate.Task));
+        var first = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(gate.Task));
+        var second = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(gate.Task));
         Assert.False(second.IsCompleted);
 
         gate.SetResult(new ApiResponse(202, []));
@@ -68,8 +68,8 @@ public sealed class IdempotencyCacheTests
     public async Task When_the_first_of_two_fails_both_hear_it_and_the_key_may_try_again()
     {
         var gate = new TaskCompletionSource<ApiResponse>();
-        var first = _requests.OnceAsync(Request("k"), () => CountAsync(gate.Task));
-        var second = _requests.OnceAsync(Request("k"), () => CountAsync(gate.Task));
+        var first = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(gate.Task));
+        var second = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(gate.Task));
 
         gate.SetException(new InvalidOperationException("full"));
 
@@ -84,8 +84,8 @@ public sealed class IdempotencyCacheTests
     {
         var gate = new TaskCompletionSource<ApiResponse>();
         using var leaving = new CancellationTokenSource();
-        var first = _requests.OnceAsync(Request("k"), () => CountAsync(gate.Task));
-        var second = _requests.OnceAsync(Request("k", client: leaving), () => CountAsync(gate.Task));
+        var first = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(gate.Task));
+        var second = _requests.ExecuteOnceAsync(Request("k", client: leaving), () => CountAsync(gate.Task));
 
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
@@ -99,9 +99,9 @@ public sealed class IdempotencyCacheTests
     {
         using var leaving = new CancellationTokenSource();
         var never = new TaskCompletionSource<ApiResponse>();
-        var first = _requests.OnceAsync(Request("k", client: leaving), () => CountAsync(never.Task.WaitAsync(leaving.Token)));
-        var retry = _requests.OnceAsync(Request("k"), () => CountAsync(Task.FromResult(new ApiResponse(202, []))));
-        var anotherRetry = _requests.OnceAsync(Request("k"), () => CountAsync(Task.FromResult(new ApiResponse(202, []))));
+        var first = _requests.ExecuteOnceAsync(Request("k", client: leaving), () => CountAsync(never.Task.WaitAsync(leaving.Token)));
+        var retry = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(Task.FromResult(new ApiResponse(202, []))));
+        var anotherRetry = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(Task.FromResult(new ApiResponse(202, []))));
 
         await leaving.CancelAsync();
 
@@ -152,7 +152,7 @@ public sealed class IdempotencyCacheTests
     public async Task An_answer_that_comes_when_its_key_is_forgotten_takes_no_room_from_others()
     {
         var gate = new TaskCompletionSource<ApiResponse>();
-        var slow = _requests.OnceAsync(Request("slow"), () => CountAsync(gate.Task));
+        var slow = _requests.ExecuteOnceAsync(Request("slow"), () => CountAsync(gate.Task));
         _time.Advance(TenMinutes + TimeSpan.FromSeconds(1));
         await ChangeAsync("other");
         gate.SetResult(new ApiResponse(200, new byte[MostBytes + 1]));
@@ -166,7 +166,7 @@ public sealed class IdempotencyCacheTests
     }
 
     private Task<ApiResponse> ChangeAsync(string key, string path = "/change", string caller = "ann", int bytes = 10) =>
-        _requests.OnceAsync(Request(key, path, caller), () => CountAsync(Task.FromResult(new ApiResponse(200, new byte[bytes]))));
+        _requests.ExecuteOnceAsync(Request(key, path, caller), () => CountAsync(Task.FromResult(new ApiResponse(200, new byte[bytes]))));
 
     private Task<ApiResponse> CountAsync(Task<ApiResponse> answer)
     {

@@ -28,7 +28,7 @@ public sealed partial class ProblemCodeTableTests
     /// <summary>One of each that the source can make.</summary>
     internal static IEnumerable<ApiProblem> Known() =>
         from maker in typeof(ApiProblemFactory).GetMethods(BindingFlags.Public | BindingFlags.Static)
-        where maker.ReturnType == typeof(ApiProblemException) && maker.Name != nameof(ApiProblemFactory.Of)
+        where maker.ReturnType == typeof(ApiProblemException) && maker.Name != nameof(ApiProblemFactory.Create)
         let arguments = maker.GetParameters().Select(p => p.ParameterType == typeof(string) ? (object)"x" : Array.Empty<string>())
         select ((ApiProblemException)maker.Invoke(null, [.. arguments])!).Problem;
 

@@ -17,7 +17,7 @@ public sealed class StreamTests
     [Fact]
     public async Task The_output_of_all_tasks_is_merged_by_time()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var first = rig.Store.Current.Tasks.Single(t => t.Slot == 1).Id;
         rig.Worker = request => Lines(request.TaskId == first ? [("a", 1), ("c", 3)] : [("b", 2), ("d", 4)]);
 
@@ -32,7 +32,7 @@ public sealed class StreamTests
     [Fact]
     public async Task A_worker_that_is_away_is_said_in_place_of_its_lines()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var first = rig.Store.Current.Tasks.Single(t => t.Slot == 1).Id;
         rig.Worker = request => request.TaskId == first ? Lines([("a", 1)]) : throw new WorkerConnectionException("away");
 
@@ -45,7 +45,7 @@ public sealed class StreamTests
     [Fact]
     public async Task No_task_waits_for_the_answer_of_another()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var asked = new ConcurrentQueue<Stream>();
         rig.Worker = _ =>
         {
@@ -62,7 +62,7 @@ public sealed class StreamTests
     [Fact]
     public async Task Following_goes_on_with_the_tasks_that_come()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         rig.Worker = request => request.Logs!.Follow ? Lines([($"live of {request.TaskId}", 9)]) : Lines([]);
         using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/services/web/logs?follow=true");
         using var reader = new StreamReader(await answer.Content.ReadAsStreamAsync(Ct));
@@ -77,7 +77,7 @@ public sealed class StreamTests
     [Fact]
     public async Task Following_resumes_where_it_stopped_when_a_worker_restarts()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 1).Id;
         var asked = new ConcurrentQueue<TaskLogOptions>();
         rig.Worker = request =>
@@ -108,7 +108,7 @@ public sealed class StreamTests
     [Fact]
     public async Task Following_ends_with_the_task_and_has_what_it_wrote_while_its_worker_restarted()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
         rig.Worker = request => rig.Store.Current.Find(task)!.HasEnded ? Lines([("a", 1), ("last words", 5)]) : Lines([("a", 1)]);
         using var answer = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs?follow=true");
@@ -122,7 +122,7 @@ public sealed class StreamTests
     [Fact]
     public async Task The_output_of_a_task_whose_container_is_gone_is_gone()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
         await rig.WhenAsync(state => state.Find(task)!.HasEnded);
@@ -143,7 +143,7 @@ public sealed class StreamTests
     [Fact]
     public async Task The_output_of_a_dead_task_is_read_from_its_worker_in_the_range_that_was_asked_for()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
         await rig.WhenAsync(state => state.Find(task)!.HasEnded);
@@ -166,7 +166,7 @@ public sealed class StreamTests
     [Fact]
     public async Task Following_a_dead_task_ends_with_what_it_wrote()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
         await rig.WhenAsync(state => state.Find(task)!.HasEnded);
@@ -181,7 +181,7 @@ public sealed class StreamTests
     [Fact]
     public async Task Logs_and_a_shell_end_within_five_seconds_after_their_user_lost_the_role()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var dora = await UserTests.TokenAsync(rig, "dora", "deployer");
         rig.Worker = request => request.Kind == WorkerStreamType.Exec ? DuplexStream.CreatePair().Item1 : Lines([("a", 1)]);
         using var logs = await rig.SendAsync(HttpMethod.Get, "/v1/stacks/shop/logs?follow=true", null, ("Authorization", dora));
@@ -198,7 +198,7 @@ public sealed class StreamTests
     [Fact]
     public async Task A_commands_streams_and_exit_code_go_through()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var (near, far) = DuplexStream.CreatePair();
         rig.Worker = _ => near;
         var command = EchoAsync(far);
@@ -225,7 +225,7 @@ public sealed class StreamTests
     [Fact]
     public async Task A_server_that_stops_cuts_logs_commands_and_watches_at_once()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         rig.Worker = _ => DuplexStream.CreatePair().One;
         using var watch = await rig.SendAsync(HttpMethod.Get, "/v1/tasks?watch=true");
         using var ofTask = await rig.SendAsync(HttpMethod.Get, "/v1/tasks/shop_web.1/logs?follow=true");
@@ -242,7 +242,7 @@ public sealed class StreamTests
     [Fact]
     public async Task A_command_needs_a_websocket()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
 
         using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/tasks/shop_web.1/exec");
 
@@ -252,7 +252,7 @@ public sealed class StreamTests
     [Fact]
     public async Task An_explanation_has_the_last_lines_of_output()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         rig.Worker = _ => Lines([("last words", 1)]);
 
         var explanation = await rig.GetAsync("/v1/tasks/shop_web.1/explanation", ApiJsonContext.Default.Explanation);
@@ -277,7 +277,7 @@ public sealed class StreamTests
         Assert.Contains(deploy.GetProperty("parameters").EnumerateArray(), p => p.GetProperty("name").GetString() == "dryRun");
     }
 
-    private static async Task<ApiRig> DeployedAsync()
+    private static async Task<ApiRig> CreateDeployedRigAsync()
     {
         var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1, deploy: {replicas: 2}}}")).Dispose();

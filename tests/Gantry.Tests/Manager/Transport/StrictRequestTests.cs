@@ -40,7 +40,7 @@ public sealed class StrictRequestTests
     public async Task What_is_not_known_is_refused_by_name_and_nothing_is_done(string method, string path, string? body, string named)
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         var revision = rig.Store.Current.Revision;
 
         using var answer = await rig.SendAsync(new HttpMethod(method), path, body);
@@ -58,7 +58,7 @@ public sealed class StrictRequestTests
     public async Task A_change_that_takes_no_body_takes_an_empty_one(string? body)
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
 
         using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop", body);
 
@@ -84,7 +84,7 @@ public sealed class StrictRequestTests
     public async Task History_outlives_its_stack_and_one_without_history_is_an_empty_list()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         (await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop")).Dispose();
         await rig.WhenAsync(state => state.FindStack("shop") is null);
 
@@ -111,7 +111,7 @@ public sealed class StrictRequestTests
     public async Task Events_are_filtered_before_they_are_counted(string query, string newest)
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop")).Dispose();
         (await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"drain"}""")).Dispose();
 

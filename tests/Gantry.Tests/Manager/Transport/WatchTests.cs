@@ -92,11 +92,11 @@ public sealed class WatchTests
 
         Assert.Equal((null, null), (first.EventId, second.EventId));
         await using var again = await OpenAsync(rig, "/v1/tasks", ("Accept", "text/event-stream"), ("Last-Event-ID", list.EventId!));
-        HashSet<string?> told = [IdOf(await NextAsync(again)), IdOf(await NextAsync(again)), IdOf(await NextAsync(again))];
-        Assert.Equal([IdOf(first), IdOf(second), IdOf(third)], told);
+        HashSet<string?> told = [GetId(await NextAsync(again)), GetId(await NextAsync(again)), GetId(await NextAsync(again))];
+        Assert.Equal([GetId(first), GetId(second), GetId(third)], told);
         Assert.NotNull(third.EventId);
 
-        static string? IdOf(SseItem<string> item) => JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventTaskItem)!.Id;
+        static string? GetId(SseItem<string> item) => JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventTaskItem)!.Id;
     }
 
     [Fact]

@@ -35,10 +35,10 @@ public sealed class ContainerCreateRequestBuilderTests
         var given = JsonNode.Parse(spec)!.AsObject();
         Assert.Contains(member, Paths(given, ""));
         given.TryAdd("image", JsonValue.Create("web:1"));
-        var read = JsonSerializer.Deserialize(given, JsonWithoutDefaults.Of<ContainerSpec>())!;
+        var read = JsonSerializer.Deserialize(given, JsonWithoutDefaults.GetTypeInfo<ContainerSpec>())!;
         Assert.Empty(Paths(given, "").Except(Paths(JsonSerializer.SerializeToNode(read, ModelJsonContext.Default.ContainerSpec), "")));
 
-        var changed = Changed(Body(new ContainerSpec("web:1")), Body(read));
+        var changed = Diff(Body(new ContainerSpec("web:1")), Body(read));
 
         Assert.Equal(body, changed.ToJsonString(Plain));
     }
@@ -73,20 +73,20 @@ public sealed class ContainerCreateRequestBuilderTests
 
     private static JsonObject Body(ContainerSpec spec)
     {
-        var ids = IdGenerator.Seeded(3);
+        var ids = IdGenerator.CreateSeeded(3);
         var task = new AssignedTask(
-            TaskId.Parse(new string('b', 16)), "shop", "web", ids.NextService(), Slot: 3, Revision: 4, "hash", "web@sha256:7", spec,
+            TaskId.Parse(new string('b', 16)), "shop", "web", ids.CreateServiceId(), Slot: 3, Revision: 4, "hash", "web@sha256:7", spec,
             DesiredTaskState.Running, TaskState.Assigned);
-        var body = ContainerCreateRequestBuilder.For(task, "c1", task.Image, ["10.128.0.1"]);
+        var body = ContainerCreateRequestBuilder.Build(task, "c1", task.Image, ["10.128.0.1"]);
         return JsonSerializer.SerializeToNode(body, DockerJsonContext.Default.CreateContainerRequest)!.AsObject();
     }
 
     /// <summary>What of the second is not in the first, and as null what of the first is not in the second.</summary>
-    private static JsonObject Changed(JsonObject before, JsonObject after)
+    private static JsonObject Diff(JsonObject before, JsonObject after)
     {
         var changed = new JsonObject();
         foreach (var (name, value) in after.Where(a => !JsonNode.DeepEquals(a.Value, before[a.Key])))
-            changed[name] = value is JsonObject inner && before[name] is JsonObject old ? Changed(old, inner) : value?.DeepClone();
+            changed[name] = value is JsonObject inner && before[name] is JsonObject old ? Diff(old, inner) : value?.DeepClone();
         foreach (var (name, _) in before.Where(b => !after.ContainsKey(b.Key)))
             changed[name] = null;
         return changed;

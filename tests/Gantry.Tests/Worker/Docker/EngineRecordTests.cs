@@ -44,7 +44,7 @@ public sealed class EngineRecordTests
     [Fact]
     public void A_filter_keeps_every_value_of_a_key()
     {
-        var filter = EngineObjectFilter.Label("a=1").And("label", "b").And("type", "container");
+        var filter = EngineObjectFilter.FromLabel("a=1").With("label", "b").With("type", "container");
 
         Assert.Equal("""{"label":["a=1","b"],"type":["container"]}""", filter.ToQuery());
         Assert.Null(EngineObjectFilter.None.ToQuery());
@@ -92,7 +92,7 @@ public sealed class EngineRecordTests
     {
         var reader = new OutputFrameReader(
             new MemoryStream(bytes),
-            reason => EngineException.Unreachable(new EngineCallDescription("read"), EngineAddress.Default, reason, cause: null));
+            reason => EngineException.CreateUnreachable(new EngineCallDescription("read"), EngineAddress.Default, reason, cause: null));
         var frames = new List<(OutputStreamType, string)>();
         await foreach (var frame in reader.ReadAsync(tty, TestContext.Current.CancellationToken))
             frames.Add((frame.Source, Encoding.UTF8.GetString(frame.Bytes.Span)));

@@ -79,20 +79,20 @@ public sealed class ImageGarbageCollectionPlanTests
     [InlineData("app:1@sha256:a", "app@sha256:a")]
     [InlineData("sha256:abc", "sha256:abc")]
     public void References_are_compared_as_the_engine_lists_them(string reference, string familiar) =>
-        Assert.Equal(familiar, ImageReferenceParser.Familiar(reference));
+        Assert.Equal(familiar, ImageReferenceParser.ToFamiliarName(reference));
 
     [Fact]
     public void All_names_of_an_image_go_or_the_image_itself_when_it_has_none()
     {
-        Assert.Equal(["team/app:v1"], ImageGarbageCollectionPlan.NamesToRemove(Image));
-        Assert.Equal(["sha256:1"], ImageGarbageCollectionPlan.NamesToRemove(Image with { RepoTags = ["<none>:<none>"] }));
+        Assert.Equal(["team/app:v1"], ImageGarbageCollectionPlan.GetNamesToRemove(Image));
+        Assert.Equal(["sha256:1"], ImageGarbageCollectionPlan.GetNamesToRemove(Image with { RepoTags = ["<none>:<none>"] }));
         Assert.Equal(
-            ["a@sha256:a", "b@sha256:a"], ImageGarbageCollectionPlan.NamesToRemove(Image with { RepoTags = [], RepoDigests = ["a@sha256:a", "b@sha256:a"] }));
+            ["a@sha256:a", "b@sha256:a"], ImageGarbageCollectionPlan.GetNamesToRemove(Image with { RepoTags = [], RepoDigests = ["a@sha256:a", "b@sha256:a"] }));
         Assert.Equal(
-            ["a:1", "b@sha256:a"], ImageGarbageCollectionPlan.NamesToRemove(Image with { RepoTags = ["a:1"], RepoDigests = ["a@sha256:a", "b@sha256:a"] }));
+            ["a:1", "b@sha256:a"], ImageGarbageCollectionPlan.GetNamesToRemove(Image with { RepoTags = ["a:1"], RepoDigests = ["a@sha256:a", "b@sha256:a"] }));
     }
 
     private static ImageGarbageCollectionPlan Plan(
         PulledImage[] pulled, ImageSummary[]? images = null, ContainerSummary[]? containers = null, string[]? keep = null, bool isDiskFull = false) =>
-        ImageGarbageCollectionPlan.For(pulled, images ?? [Image], containers ?? [], keep ?? [], isDiskFull, Now);
+        ImageGarbageCollectionPlan.Create(pulled, images ?? [Image], containers ?? [], keep ?? [], isDiskFull, Now);
 }

@@ -20,10 +20,10 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     public async Task An_image_goes_a_day_after_the_last_that_needed_it()
     {
         await RunAndRemoveAsync("sim:v1");
-        _collection.Keep(["sim:v1"]);
+        _collection.SetRetainedImages(["sim:v1"]);
         _worker.Time.Advance(TimeSpan.FromDays(3));
         await _collection.CollectAsync(Ct);
-        _collection.Keep([]);
+        _collection.SetRetainedImages([]);
 
         _worker.Time.Advance(TimeSpan.FromHours(23));
         await _collection.CollectAsync(Ct);
@@ -43,7 +43,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
         _worker.Engine.AddLocalImage("sim:v0");
         await RunAndRemoveAsync("sim:v1");
         await RunAndRemoveAsync("sim:v2");
-        _collection.Keep(["sim:v2"]);
+        _collection.SetRetainedImages(["sim:v2"]);
 
         var pruned = await _collection.PruneAsync(isDryRun, Ct);
 
@@ -68,7 +68,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     {
         _worker.Engine.AddLocalImage("sim:v1");
         await RunAndRemoveAsync("sim:v1", PullPolicy.Always);
-        _collection.Keep([]);
+        _collection.SetRetainedImages([]);
         _diskUsed = 0.99;
 
         await _collection.CollectAsync(Ct);
@@ -83,7 +83,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
         await RunAndRemoveAsync("sim:v1");
         _worker.Time.Advance(TimeSpan.FromMinutes(1));
         await RunAndRemoveAsync("sim:v2");
-        _collection.Keep([]);
+        _collection.SetRetainedImages([]);
         _diskUsed = 0.9;
         _worker.Engine.Gate.Fault = call =>
         {
@@ -101,12 +101,12 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     public async Task A_deploy_that_names_an_image_while_it_is_collected_keeps_it()
     {
         await RunAndRemoveAsync("sim:v1");
-        _collection.Keep([]);
+        _collection.SetRetainedImages([]);
         _diskUsed = 0.9;
         _worker.Engine.Gate.Fault = call =>
         {
             if (call.Operation == "list containers")
-                _collection.Keep(["sim:v1"]);
+                _collection.SetRetainedImages(["sim:v1"]);
             return null;
         };
 

@@ -26,7 +26,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await _worker.Node.Networks.EnsureAsync("ext", mustBePlain: false, Ct);
 
         Assert.Equal(new ExternalNetworkSubnet("10.55.77.0/24", "10.55.77.9"), _worker.Learned["ext"]);
-        Assert.Equal(IPAddress.Parse("10.55.77.9"), _worker.Node.Networks.GatewayOf("ext"));
+        Assert.Equal(IPAddress.Parse("10.55.77.9"), _worker.Node.Networks.FindGateway("ext"));
     }
 
     [Fact]
@@ -34,10 +34,10 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     {
         await MakeAsync("ext", "10.55.77.0/24", "10.55.77.1");
         _worker.Node.Networks.Assign([External("ext")]);
-        await _worker.Node.Networks.LearnAsync(Ct);
+        await _worker.Node.Networks.InspectExternalNetworksAsync(Ct);
 
         await _worker.Engine.Networks.RemoveAsync("ext", Ct);
-        await _worker.Node.Networks.LearnAsync(Ct);
+        await _worker.Node.Networks.InspectExternalNetworksAsync(Ct);
         Assert.Empty(_worker.Learned);
 
         await MakeAsync("ext", "10.55.78.0/24", "10.55.78.1");
@@ -53,7 +53,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
 
         Assert.Equal("bridge", (await _worker.Engine.Networks.InspectAsync("shop_default", Ct)).Driver);
-        Assert.Equal("overlay", Assert.Single((await _worker.Node.Networks.SurveyAsync(Ct)).Made).Driver);
+        Assert.Equal("overlay", Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made).Driver);
     }
 
     /// <summary>coolify#1764: <c>docker system prune</c> removes the networks of a stopped stack, and of a job between its runs.</summary>
@@ -79,7 +79,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
             if (call == new EngineCallDescription("create network", "shop_default"))
             {
                 _worker.Engine.Gate.Fault = _ => null;
-                Assert.True(_worker.Engine.Networks.CreateAsync(NetworkCreateRequestMapper.For(network, WorkerNode.Cluster, "10.128.0.0/25", []), Ct).IsCompletedSuccessfully);
+                Assert.True(_worker.Engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(network, WorkerNode.Cluster, "10.128.0.0/25", []), Ct).IsCompletedSuccessfully);
             }
 
             return null;
@@ -125,11 +125,11 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
             Wording.Check(told);
         else
             Assert.Equal(problem, told);
-        Assert.Equal(TaskState.Preparing, _worker.Said(task.Id)?.State);
+        Assert.Equal(TaskState.Preparing, _worker.FindStatus(task.Id)?.State);
         Assert.DoesNotContain(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n => n.Name == "shop_default");
 
         _worker.Node.Networks.Assign([network with { Subnet = "10.128.0.0/25" }]);
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
     }
 
     [Fact]
@@ -146,10 +146,10 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         // The manager may be giving another at this moment: what is refused stays so.
         _worker.Interfaces.Clear();
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(5));
-        Assert.Equal(TaskState.Preparing, _worker.Said(task.Id)?.State);
+        Assert.Equal(TaskState.Preparing, _worker.FindStatus(task.Id)?.State);
 
         _worker.Node.Networks.Assign([network with { Subnet = "10.128.1.0/25" }]);
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
         Assert.Empty(_worker.Node.Networks.Refused);
     }
 
@@ -170,11 +170,11 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
             },
             Ct);
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(5));
-        Assert.Equal(TaskState.Preparing, _worker.Said(task.Id)?.State);
+        Assert.Equal(TaskState.Preparing, _worker.FindStatus(task.Id)?.State);
 
         _worker.Node.Networks.Assign([network with { Subnet = "10.128.1.0/25" }]);
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
-        Assert.Equal("10.128.1.0/25", Assert.Single((await _worker.Node.Networks.SurveyAsync(Ct)).Made).Subnet);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
+        Assert.Equal("10.128.1.0/25", Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made).Subnet);
     }
 
     [Fact]
@@ -210,14 +210,14 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         Wording.Check(said.Message);
         _worker.Node.Networks.Assign([network with { Blocks = ["10.74.1.16/31", "10.74.1.64/28"] }]);
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(tasks[2].Id)?.State == TaskState.Running);
-        Assert.Equal("10.74.1.64", Assert.Single(_worker.Said(tasks[2].Id)?.Addresses ?? []).Address);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(tasks[2].Id)?.State == TaskState.Running);
+        Assert.Equal("10.74.1.64", Assert.Single(_worker.FindStatus(tasks[2].Id)?.Addresses ?? []).Address);
     }
 
     [Fact]
     public async Task A_subnet_is_taken_over_from_a_network_that_is_no_longer_needed()
     {
-        var (old, next) = (Of("shop_old"), Of("shop_new"));
+        var (old, next) = (CreateNetwork("shop_old"), CreateNetwork("shop_new"));
         _worker.Node.Networks.Assign([old, next]);
         await _worker.Node.Networks.EnsureAsync("shop_old", mustBePlain: false, Ct);
         var task = OnNetwork("shop_new");
@@ -228,9 +228,9 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
         _worker.Node.Networks.Assign([next]);
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
 
-        static AssignedNetwork Of(string name) => new(new NetworkSpec(name) { Subnet = "10.74.1.0/24" }, "shop", "10.74.1.0/24", []);
+        static AssignedNetwork CreateNetwork(string name) => new(new NetworkSpec(name) { Subnet = "10.74.1.0/24" }, "shop", "10.74.1.0/24", []);
     }
 
     [Fact]
@@ -276,7 +276,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
         _worker.Interfaces.Clear();
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
         Assert.Empty(_worker.Node.Networks.Refused);
     }
 
@@ -292,11 +292,11 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         var assigned = new AssignedNetwork(made, "shop", "10.128.0.0/25", []);
         _worker.Node.Networks.Assign([assigned]);
         await _worker.Node.Networks.EnsureAsync("shop_back", mustBePlain: false, Ct);
-        Assert.Equal(Text(made with { Subnet = "10.128.0.0/25" }), Text(Assert.Single((await _worker.Node.Networks.SurveyAsync(Ct)).Made)));
+        Assert.Equal(Format(made with { Subnet = "10.128.0.0/25" }), Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made)));
 
         _worker.Node.Networks.Assign([assigned with { Spec = new NetworkSpec("shop_back") }]);
 
-        var told = Assert.Single((await _worker.Node.Networks.SurveyAsync(Ct)).Made);
+        var told = Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made);
         Assert.True(told.Internal);
         Assert.Equal(["mtu"], told.Options.Keys);
         Assert.Equal(["tier"], told.Labels.Keys);
@@ -312,12 +312,12 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         var wanted = new NetworkSpec("shop_back") { Options = new Dictionary<string, string> { ["mtu"] = "1400" } };
         _worker.Node.Networks.Assign([new AssignedNetwork(wanted, "shop", "10.128.0.0/25", [])]);
 
-        Assert.Equal(Text(wanted with { Subnet = "10.128.0.0/25" }), Text(Assert.Single((await _worker.Node.Networks.SurveyAsync(Ct)).Made)));
+        Assert.Equal(Format(wanted with { Subnet = "10.128.0.0/25" }), Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made)));
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
 
-    private static string Text(NetworkSpec spec) => Model.Wire.JsonWithoutDefaults.Write(spec);
+    private static string Format(NetworkSpec spec) => Model.Wire.JsonWithoutDefaults.Write(spec);
 
     private static AssignedNetwork External(string name) => new(new NetworkSpec(name, External: true), null, null, []);
 
@@ -330,7 +330,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     private async Task<string> AdvanceUntilToldAsync(AssignedTask task, string value)
     {
         var told = "";
-        await _worker.AdvanceUntilAsync(() => (told = _worker.Said(task.Id)?.Message ?? "").Contains(value, StringComparison.Ordinal));
+        await _worker.AdvanceUntilAsync(() => (told = _worker.FindStatus(task.Id)?.Message ?? "").Contains(value, StringComparison.Ordinal));
         return told;
     }
 

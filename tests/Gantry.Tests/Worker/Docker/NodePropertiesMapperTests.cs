@@ -22,8 +22,8 @@ public sealed class NodePropertiesMapperTests
     [Fact]
     public void Its_labels_and_generic_resources_are_the_nodes()
     {
-        Assert.Equal(["a:b=c", "bare:", "disk:ssd"], NodePropertiesMapper.LabelsOf(Info).Select(l => $"{l.Key}:{l.Value}"));
-        Assert.Equal("FPGA=2, SSD=3", NodePropertiesMapper.ResourcesOf(Info).ToString());
+        Assert.Equal(["a:b=c", "bare:", "disk:ssd"], NodePropertiesMapper.ParseLabels(Info).Select(l => $"{l.Key}:{l.Value}"));
+        Assert.Equal("FPGA=2, SSD=3", NodePropertiesMapper.ParseResources(Info).ToString());
     }
 
     [Fact]
@@ -31,8 +31,8 @@ public sealed class NodePropertiesMapperTests
     {
         var silent = JsonSerializer.Deserialize("""{"Labels":null,"GenericResources":null}""", DockerJsonContext.Default.EngineInfo)!;
 
-        Assert.Empty(NodePropertiesMapper.LabelsOf(silent));
-        Assert.Same(GenericResourceDictionary.None, NodePropertiesMapper.ResourcesOf(silent));
+        Assert.Empty(NodePropertiesMapper.ParseLabels(silent));
+        Assert.Same(GenericResourceDictionary.None, NodePropertiesMapper.ParseResources(silent));
     }
 
     [Fact]
@@ -42,25 +42,25 @@ public sealed class NodePropertiesMapperTests
         var withRuntime = Info with { Runtimes = new Dictionary<string, EmptyObject> { ["nvidia"] = new() } };
         var gpus = Path.Combine(folder.Path, "gpus");
 
-        Assert.Equal(0, NodePropertiesMapper.GpusOf(Info, gpus));
-        Assert.Null(NodePropertiesMapper.GpusOf(withRuntime, gpus));
+        Assert.Equal(0, NodePropertiesMapper.CountGpus(Info, gpus));
+        Assert.Null(NodePropertiesMapper.CountGpus(withRuntime, gpus));
 
         Directory.CreateDirectory(Path.Combine(gpus, "0000:01:00.0"));
         Directory.CreateDirectory(Path.Combine(gpus, "0000:02:00.0"));
-        Assert.Equal(2, NodePropertiesMapper.GpusOf(withRuntime, gpus));
+        Assert.Equal(2, NodePropertiesMapper.CountGpus(withRuntime, gpus));
     }
 
     [Fact]
     public void Facts_that_were_stored_and_are_told_again_are_the_same_facts()
     {
-        var facts = ReportedNodeProperties.Unknown with { GenericResources = NodePropertiesMapper.ResourcesOf(Info), Gpus = 2 };
+        var facts = ReportedNodeProperties.Unknown with { GenericResources = NodePropertiesMapper.ParseResources(Info), Gpus = 2 };
         var json = JsonWithoutDefaults.Write(facts);
 
         var stored = JsonWithoutDefaults.Read<ReportedNodeProperties>(Encoding.UTF8.GetBytes(json)) with { EngineLabels = facts.EngineLabels };
 
         Assert.Contains("\"genericResources\":{\"FPGA\":2,\"SSD\":3},\"gpus\":2", json, StringComparison.Ordinal);
         Assert.Equal(facts, stored);
-        Assert.NotEqual(facts, stored with { GenericResources = GenericResourceDictionary.Of([("SSD", 4)]) });
+        Assert.NotEqual(facts, stored with { GenericResources = GenericResourceDictionary.Create([("SSD", 4)]) });
         Assert.DoesNotContain("genericResources", JsonWithoutDefaults.Write(ReportedNodeProperties.Unknown), StringComparison.Ordinal);
     }
 }

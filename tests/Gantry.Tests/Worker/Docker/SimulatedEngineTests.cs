@@ -162,7 +162,7 @@ public sealed class SimulatedEngineTests
         _engine.AddLocalImage("sim:runs");
         _engine.Gate.Duration = call => call.Operation == "create container" ? TimeSpan.FromSeconds(1) : TimeSpan.Zero;
         _engine.Gate.Fault = call => call.Operation == "start container"
-            ? EngineException.Refused(System.Net.HttpStatusCode.InternalServerError, call, "disk is full")
+            ? EngineException.CreateRefused(System.Net.HttpStatusCode.InternalServerError, call, "disk is full")
             : null;
 
         var creating = _engine.Containers.CreateAsync("slow", new CreateContainerRequest { Image = "sim:runs" }, platform: null, Ct);
@@ -187,10 +187,10 @@ public sealed class SimulatedEngineTests
         }
 
         var (mine, others) = (await PastEventsAsync(), await other.PastEventsAsync());
-        Assert.Equal(mine.Select(Text), others.Select(Text));
+        Assert.Equal(mine.Select(Format), others.Select(Format));
         Assert.Equal(await AddressesAsync(), await other.AddressesAsync());
 
-        static string Text(EngineEvent e) => $"{e.TimeNano} {e.Action} {e.Actor.Id}";
+        static string Format(EngineEvent e) => $"{e.TimeNano} {e.Action} {e.Actor.Id}";
     }
 
     private static async Task<EngineException> FailsAsync(Task call) => await Assert.ThrowsAsync<EngineException>(() => call);
@@ -221,7 +221,7 @@ public sealed class SimulatedEngineTests
 
     private async Task NextEventAsync()
     {
-        await foreach (var _ in _engine.EventsAsync(EngineObjectFilter.None, since: null, Ct))
+        await foreach (var _ in _engine.WatchEventsAsync(EngineObjectFilter.None, since: null, Ct))
             return;
     }
 
@@ -230,7 +230,7 @@ public sealed class SimulatedEngineTests
         var marker = "marker" + _time.GetUtcNow().Ticks;
         await _engine.Volumes.CreateAsync(new CreateVolumeRequest(marker), Ct);
         var seen = new List<EngineEvent>();
-        await foreach (var happened in _engine.EventsAsync(EngineObjectFilter.None, new EngineTimestamp(0), Ct))
+        await foreach (var happened in _engine.WatchEventsAsync(EngineObjectFilter.None, new EngineTimestamp(0), Ct))
         {
             if (happened.Actor.Id == marker)
                 return seen;

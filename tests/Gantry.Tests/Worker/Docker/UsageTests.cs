@@ -148,7 +148,7 @@ public sealed class UsageTests : IDisposable
     {
         Write("proc/self/mountinfo", $"30 23 0:26 / {_root}/cg rw - cgroup2 cgroup2 rw\n");
         Write("proc/77/cgroup", $"0::/docker/{Id}\n");
-        Write("proc/77/net/dev", InterfacesOf(("lo", 5, 5), ("eth0", 100, 10), ("eth1", 200, 20)));
+        Write("proc/77/net/dev", GetInterfaces(("lo", 5, 5), ("eth0", 100, 10), ("eth1", 200, 20)));
         Write($"cg/docker/{Id}/cpu.stat", "usage_usec 1234\n");
         Write($"cg/docker/{Id}/memory.current", "900\n");
         Write($"cg/docker/{Id}/io.stat", "254:0 rbytes=4096 wbytes=512 rios=1 wios=1 dbytes=0 dios=0\n8:0 rbytes=1 wbytes=2 rios=1 wios=1 dbytes=0 dios=0\n");
@@ -178,8 +178,8 @@ public sealed class UsageTests : IDisposable
     {
         var before = CpuTimes.Parse("cpu  100 0 0 100 50 0 0 0");
 
-        Assert.Equal(1, CpuTimes.Parse("cpu  150 0 0 100 30 0 0 0").BusyShareSince(before));
-        Assert.Null(before.BusyShareSince(before));
+        Assert.Equal(1, CpuTimes.Parse("cpu  150 0 0 100 30 0 0 0").GetBusyShareSince(before));
+        Assert.Null(before.GetBusyShareSince(before));
         Assert.Throws<FormatException>(() => CpuTimes.Parse("intr 5"));
     }
 
@@ -191,12 +191,12 @@ public sealed class UsageTests : IDisposable
 
     private void WriteIo(params (string Name, long Received, long Sent)[] interfaces)
     {
-        Write("proc/net/dev", InterfacesOf(interfaces));
+        Write("proc/net/dev", GetInterfaces(interfaces));
         Write("proc/net/route", "Iface\tDestination\tGateway\n");
         Write("proc/diskstats", " 254 0 vda 7 0 10 0 9 0 20 0 0 0 0\n 254 1 vda1 7 0 10 0 9 0 20 0 0 0 0\n 253 0 dm-0 7 0 10 0 9 0 20 0 0 0 0\n");
     }
 
-    private static string InterfacesOf(params (string Name, long Received, long Sent)[] interfaces) =>
+    private static string GetInterfaces(params (string Name, long Received, long Sent)[] interfaces) =>
         "Inter-|   Receive                                                |  Transmit\n face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed\n"
         + string.Concat(interfaces.Select(i => $"  {i.Name}:{i.Received,8} 8 0 0 0 0 0 0 {i.Sent,8} 7 0 0 0 0 0 0\n"));
 

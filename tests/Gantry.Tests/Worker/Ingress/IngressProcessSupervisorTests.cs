@@ -24,9 +24,9 @@ public sealed class IngressProcessSupervisorTests
         ingress.Follow(routes, version: 7);
         ingress.Follow(routes with { HttpsPort = 443 }, version: 8);
 
-        Assert.Equal(6, ingress.AppliedOf(9));
+        Assert.Equal(6, ingress.GetAppliedVersion(9));
         Assert.NotNull((await ingress.ReadAsync(TestContext.Current.CancellationToken)).Problem);
         time.Advance(TimeSpan.FromSeconds(5));
-        Assert.Equal(9, ingress.AppliedOf(9));
+        Assert.Equal(9, ingress.GetAppliedVersion(9));
     }
 }

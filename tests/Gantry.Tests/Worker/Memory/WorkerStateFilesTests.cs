@@ -31,22 +31,22 @@ public sealed class WorkerStateFilesTests : IDisposable
     {
         await RememberAsync(memory =>
         {
-            memory.Remember(Known);
-            memory.Remember([new PulledImage("sha256:1", ["app:1"], new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero))]);
+            memory.Save(Known);
+            memory.Save([new PulledImage("sha256:1", ["app:1"], new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero))]);
         });
 
         using var memory = Open();
-        var again = memory.Routes();
+        var again = memory.LoadRoutes();
 
-        Assert.Equal(Text(Known), Text(again));
+        Assert.Equal(Format(Known), Format(again));
         Assert.Equal(["9.9.9.9:53", "[2001:db8::7]:53"], Assert.Single(again?.Clients ?? []).Servers.Select(s => $"{s}"));
-        Assert.Equal(("sha256:1", "app:1"), (Assert.Single(memory.Images()).Id, Assert.Single(memory.Images()[0].References)));
+        Assert.Equal(("sha256:1", "app:1"), (Assert.Single(memory.LoadImages()).Id, Assert.Single(memory.LoadImages()[0].References)));
     }
 
     [Fact]
     public async Task Only_the_owner_may_read_it_and_nothing_else_is_left_beside_it()
     {
-        await RememberAsync(memory => memory.Remember(Known));
+        await RememberAsync(memory => memory.Save(Known));
 
         Assert.Equal([RoutesFile], Directory.GetFiles(_folder));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(RoutesFile));
@@ -57,8 +57,8 @@ public sealed class WorkerStateFilesTests : IDisposable
     {
         using var memory = Open();
 
-        Assert.Null(memory.Routes());
-        Assert.Empty(memory.Images());
+        Assert.Null(memory.LoadRoutes());
+        Assert.Empty(memory.LoadImages());
     }
 
     [Theory]
@@ -73,25 +73,25 @@ public sealed class WorkerStateFilesTests : IDisposable
     {
         await File.WriteAllTextAsync(RoutesFile, text, Ct);
         using (var damaged = Open())
-            Assert.Null(damaged.Routes());
+            Assert.Null(damaged.LoadRoutes());
 
-        await RememberAsync(memory => memory.Remember(Known));
+        await RememberAsync(memory => memory.Save(Known));
 
         using var memory = Open();
-        Assert.NotNull(memory.Routes());
+        Assert.NotNull(memory.LoadRoutes());
     }
 
     [Fact]
     public async Task A_file_that_was_cut_off_at_any_byte_is_ignored()
     {
-        await RememberAsync(memory => memory.Remember(Known));
+        await RememberAsync(memory => memory.Save(Known));
         var bytes = await File.ReadAllBytesAsync(RoutesFile, Ct);
 
         for (var length = 0; length < bytes.Length; length += 7)
         {
             await File.WriteAllBytesAsync(RoutesFile, bytes[..length], Ct);
             using var memory = Open();
-            Assert.Null(memory.Routes());
+            Assert.Null(memory.LoadRoutes());
         }
     }
 
@@ -108,7 +108,7 @@ public sealed class WorkerStateFilesTests : IDisposable
         await memory.StopAsync(Ct);
     }
 
-    private static string Text(ServiceDiscoveryState? known) => known is null
+    private static string Format(ServiceDiscoveryState? known) => known is null
         ? "nothing"
         : System.Text.Json.JsonSerializer.Serialize(StoredServiceDiscoveryState.From(known), WorkerStateJsonContext.Default.StoredServiceDiscoveryState);
 }

@@ -40,7 +40,7 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
     [Fact]
     public async Task While_the_manager_is_silent_it_rests_between_its_turns()
     {
-        _routes.Recall(ServiceDiscoveryState.None);
+        _routes.Restore(ServiceDiscoveryState.None);
         await _routes.StartAsync(Ct);
         await WorkerNode.UntilAsync(() => _time.Waiting == 1);
 
@@ -85,7 +85,7 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
         _routes.Follow((AppliedMeshConfig?)null);
         Assert.Equal([here], Answers());
 
-        IEnumerable<string> Answers() => (_dns.Names.ViewOf(IPAddress.Parse(here))?.Find("web") ?? []).Select(t => $"{t.Address}").Order(StringComparer.Ordinal);
+        IEnumerable<string> Answers() => (_dns.Names.FindView(IPAddress.Parse(here))?.Find("web") ?? []).Select(t => $"{t.Address}").Order(StringComparer.Ordinal);
     }
 
     public void Dispose()

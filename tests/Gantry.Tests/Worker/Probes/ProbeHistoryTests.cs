@@ -10,19 +10,19 @@ public sealed class ProbeHistoryTests
 
     [Fact]
     public void One_success_makes_it_healthy() =>
-        Assert.Equal(TaskHealth.Healthy, After(EverySecond, (0, true)).Health);
+        Assert.Equal(TaskHealth.Healthy, Replay(EverySecond, (0, true)).Health);
 
     [Fact]
     public void It_becomes_unhealthy_with_the_last_of_so_many_failures_in_a_row()
     {
-        Assert.Equal(TaskHealth.Starting, After(EverySecond, (1, false), (2, false)).Health);
-        Assert.Equal(TaskHealth.Unhealthy, After(EverySecond, (1, false), (2, false), (3, false)).Health);
+        Assert.Equal(TaskHealth.Starting, Replay(EverySecond, (1, false), (2, false)).Health);
+        Assert.Equal(TaskHealth.Unhealthy, Replay(EverySecond, (1, false), (2, false), (3, false)).Health);
     }
 
     [Fact]
     public void A_success_in_between_begins_the_count_anew()
     {
-        var counts = After(EverySecond, (1, false), (2, false), (3, true), (4, false), (5, false));
+        var counts = Replay(EverySecond, (1, false), (2, false), (3, true), (4, false), (5, false));
 
         Assert.Equal((TaskHealth.Healthy, 2), (counts.Health, counts.FailuresInARow));
     }
@@ -30,14 +30,14 @@ public sealed class ProbeHistoryTests
     [Fact]
     public void A_healthy_container_stays_healthy_until_its_retries_are_used_up_and_can_come_back()
     {
-        Assert.Equal(TaskHealth.Unhealthy, After(EverySecond, (0, true), (1, false), (2, false), (3, false)).Health);
-        Assert.Equal(TaskHealth.Healthy, After(EverySecond, (1, false), (2, false), (3, false), (4, true)).Health);
+        Assert.Equal(TaskHealth.Unhealthy, Replay(EverySecond, (0, true), (1, false), (2, false), (3, false)).Health);
+        Assert.Equal(TaskHealth.Healthy, Replay(EverySecond, (1, false), (2, false), (3, false), (4, true)).Health);
     }
 
     [Fact]
     public void Failures_before_the_first_interval_do_not_count_since_it_was_asked_early()
     {
-        var counts = After(EverySecond, (0, false), (0.3, false), (0.6, false), (0.9, false));
+        var counts = Replay(EverySecond, (0, false), (0.3, false), (0.6, false), (0.9, false));
 
         Assert.Equal((TaskHealth.Starting, 0, "no"), (counts.Health, counts.FailuresInARow, counts.LastFailure));
     }
@@ -47,17 +47,17 @@ public sealed class ProbeHistoryTests
     {
         var slow = EverySecond with { StartPeriod = TimeSpan.FromSeconds(30), Retries = 1 };
 
-        Assert.Equal(TaskHealth.Starting, After(slow, (5, false), (29, false)).Health);
-        Assert.Equal(TaskHealth.Unhealthy, After(slow, (5, false), (31, false)).Health);
-        Assert.Equal(TaskHealth.Unhealthy, After(slow, (5, true), (6, false)).Health);
+        Assert.Equal(TaskHealth.Starting, Replay(slow, (5, false), (29, false)).Health);
+        Assert.Equal(TaskHealth.Unhealthy, Replay(slow, (5, false), (31, false)).Health);
+        Assert.Equal(TaskHealth.Unhealthy, Replay(slow, (5, true), (6, false)).Health);
     }
 
     [Fact]
     public void Nobody_being_able_to_ask_says_nothing()
     {
-        var before = After(EverySecond, (0, true), (1, false));
+        var before = Replay(EverySecond, (0, true), (1, false));
 
-        Assert.Equal(before, before.After(ProbeResult.Unknown("The engine is away."), EverySecond, TimeSpan.FromSeconds(9)));
+        Assert.Equal(before, before.WithResult(ProbeResult.CreateUnknown("The engine is away."), EverySecond, TimeSpan.FromSeconds(9)));
     }
 
     [Theory]
@@ -80,35 +80,35 @@ public sealed class ProbeHistoryTests
         var slow = EverySecond with { Interval = TimeSpan.FromSeconds(10) };
         var failures = Enumerable.Range(0, 31).Select(age => ((double)age, false)).ToArray();
 
-        Assert.Equal((TaskHealth.Starting, TaskHealth.Unhealthy), (After(slow, failures[..30]).Health, After(slow, failures).Health));
+        Assert.Equal((TaskHealth.Starting, TaskHealth.Unhealthy), (Replay(slow, failures[..30]).Health, Replay(slow, failures).Health));
     }
 
     [Fact]
     public void Once_it_is_healthy_it_is_asked_at_its_interval() =>
-        Assert.Equal(TimeSpan.FromSeconds(10), After(new HealthProbe(HealthProbeType.Tcp, 80), (0, true)).Pause(new HealthProbe(HealthProbeType.Tcp, 80), TimeSpan.Zero));
+        Assert.Equal(TimeSpan.FromSeconds(10), Replay(new HealthProbe(HealthProbeType.Tcp, 80), (0, true)).Pause(new HealthProbe(HealthProbeType.Tcp, 80), TimeSpan.Zero));
 
     [Fact]
     public void Of_several_probes_the_worst_counts()
     {
-        var (healthy, starting) = (After(EverySecond, (0, true)), After(EverySecond, (1, false)));
-        var unhealthy = After(EverySecond, (1, false), (2, false), (3, false));
+        var (healthy, starting) = (Replay(EverySecond, (0, true)), Replay(EverySecond, (1, false)));
+        var unhealthy = Replay(EverySecond, (1, false), (2, false), (3, false));
 
-        Assert.Equal(new ProbeSummary(TaskHealth.Healthy, Output: null), ProbeSummary.Of([healthy, healthy]));
-        Assert.Equal(new ProbeSummary(TaskHealth.Starting, "no"), ProbeSummary.Of([healthy, starting]));
-        Assert.Equal(new ProbeSummary(TaskHealth.Unhealthy, "no"), ProbeSummary.Of([starting, healthy, unhealthy]));
+        Assert.Equal(new ProbeSummary(TaskHealth.Healthy, Output: null), ProbeSummary.Combine([healthy, healthy]));
+        Assert.Equal(new ProbeSummary(TaskHealth.Starting, "no"), ProbeSummary.Combine([healthy, starting]));
+        Assert.Equal(new ProbeSummary(TaskHealth.Unhealthy, "no"), ProbeSummary.Combine([starting, healthy, unhealthy]));
     }
 
     [Fact]
     public void Output_is_cut_to_four_kilobytes_and_not_within_a_character()
     {
-        var output = ProbeResult.Failed(new string('ü', 5000)).Output;
+        var output = ProbeResult.CreateFailed(new string('ü', 5000)).Output;
 
         Assert.InRange(System.Text.Encoding.UTF8.GetByteCount(output), 4000, ProbeResult.OutputLimitBytes);
         Assert.DoesNotContain('\uFFFD', output);
     }
 
-    private static ProbeHistory After(HealthProbe probe, params (double Age, bool HasPassed)[] answers) =>
+    private static ProbeHistory Replay(HealthProbe probe, params (double Age, bool HasPassed)[] answers) =>
         answers.Aggregate(
             ProbeHistory.Initial,
-            (counts, a) => counts.After(a.HasPassed ? ProbeResult.Passed : ProbeResult.Failed("no"), probe, TimeSpan.FromSeconds(a.Age)));
+            (counts, a) => counts.WithResult(a.HasPassed ? ProbeResult.Passed : ProbeResult.CreateFailed("no"), probe, TimeSpan.FromSeconds(a.Age)));
 }

@@ -39,7 +39,7 @@ public sealed class ProbeRunnerTests : IDisposable
     {
         var serving = ServeAsync($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n");
 
-        var answer = await AskAsync(new HealthProbe(HealthProbeType.Http, Port, "/health?deep=1"));
+        var answer = await ProbeAsync(new HealthProbe(HealthProbeType.Http, Port, "/health?deep=1"));
 
         Assert.Equal(passes, answer.HasPassed);
         Assert.StartsWith("GET /health?deep=1 HTTP/1.1", await serving, StringComparison.Ordinal);
@@ -53,7 +53,7 @@ public sealed class ProbeRunnerTests : IDisposable
         // A body that never ends: reading all of it would never return.
         var serving = ServeAsync("HTTP/1.1 500 Oops\r\nConnection: close\r\n\r\n" + new string('x', 100_000));
 
-        var answer = await AskAsync(new HealthProbe(HealthProbeType.Http, Port));
+        var answer = await ProbeAsync(new HealthProbe(HealthProbeType.Http, Port));
 
         Assert.StartsWith("HTTP 500 Oops\nxxx", answer.Output, StringComparison.Ordinal);
         Assert.InRange(answer.Output.Length, 4000, ProbeResult.OutputLimitBytes);
@@ -63,7 +63,7 @@ public sealed class ProbeRunnerTests : IDisposable
     [Fact]
     public async Task Silence_longer_than_the_timeout_is_a_failure()
     {
-        var asking = AskAsync(new HealthProbe(HealthProbeType.Http, Port) { Timeout = TimeSpan.FromSeconds(2) });
+        var asking = ProbeAsync(new HealthProbe(HealthProbeType.Http, Port) { Timeout = TimeSpan.FromSeconds(2) });
         using var client = await _listener.AcceptTcpClientAsync(Ct);
 
         _time.Advance(TimeSpan.FromSeconds(2));
@@ -74,11 +74,11 @@ public sealed class ProbeRunnerTests : IDisposable
     [Fact]
     public async Task A_tcp_probe_passes_when_somebody_listens()
     {
-        Assert.True((await AskAsync(new HealthProbe(HealthProbeType.Tcp, Port))).HasPassed);
+        Assert.True((await ProbeAsync(new HealthProbe(HealthProbeType.Tcp, Port))).HasPassed);
         var port = Port;
         _listener.Stop();
 
-        var refused = await AskAsync(new HealthProbe(HealthProbeType.Tcp, port));
+        var refused = await ProbeAsync(new HealthProbe(HealthProbeType.Tcp, port));
 
         Assert.False(refused.HasPassed);
         Assert.Contains("refused", refused.Output);
@@ -95,14 +95,14 @@ public sealed class ProbeRunnerTests : IDisposable
 
     [Fact]
     public async Task A_path_that_makes_no_address_is_a_failure_and_no_crash() =>
-        Assert.False((await AskAsync(new HealthProbe(HealthProbeType.Http, Port, "@x:y/"))).HasPassed);
+        Assert.False((await ProbeAsync(new HealthProbe(HealthProbeType.Http, Port, "@x:y/"))).HasPassed);
 
     [Fact]
     public async Task A_command_passes_with_exit_code_0_and_tells_its_output_otherwise()
     {
-        Assert.True((await AskAsync(new HealthProbe(HealthProbeType.Command, Command: ["true"]))).HasPassed);
+        Assert.True((await ProbeAsync(new HealthProbe(HealthProbeType.Command, Command: ["true"]))).HasPassed);
 
-        var failed = await AskAsync(new HealthProbe(HealthProbeType.Command, Command: ["check", "--all"]));
+        var failed = await ProbeAsync(new HealthProbe(HealthProbeType.Command, Command: ["check", "--all"]));
 
         Assert.Equal((false, "Exit code 3\ncheck --all: no"), (failed.HasPassed, failed.Output));
     }
@@ -124,7 +124,7 @@ public sealed class ProbeRunnerTests : IDisposable
         _listener.Dispose();
     }
 
-    private async Task<ProbeResult> AskAsync(HealthProbe probe) =>
+    private async Task<ProbeResult> ProbeAsync(HealthProbe probe) =>
         await _calls.RunAsync(probe, await ContainerAsync(), $"{IPAddress.Loopback}", Ct);
 
     private async Task<ObservedTaskContainer> ContainerAsync()

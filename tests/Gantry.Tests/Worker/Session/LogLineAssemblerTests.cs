@@ -42,8 +42,8 @@ public sealed class LogLineAssemblerTests
         var lines = new LogLineAssembler(tty: false);
         Assert.Empty(lines.Add(Bytes($"{Time} last")));
 
-        Assert.Equal("last", lines.Rest()?.Text);
-        Assert.Null(lines.Rest());
+        Assert.Equal("last", lines.Flush()?.Text);
+        Assert.Null(lines.Flush());
     }
 
     /// <summary>S41.</summary>
@@ -81,7 +81,7 @@ public sealed class LogLineAssemblerTests
         var texts = whole.SelectMany(b => lines.Add([b])).Select(l => l.Text).ToList();
 
         Assert.Equal(["one", "two ü"], texts);
-        Assert.Equal("three", lines.Rest()?.Text);
+        Assert.Equal("three", lines.Flush()?.Text);
     }
 
     /// <summary>moby#37681.</summary>

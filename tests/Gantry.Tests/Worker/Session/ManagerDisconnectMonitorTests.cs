@@ -27,12 +27,12 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
         await RunAsync(soon, late, never);
 
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(9));
-        Assert.Equal(TaskState.Running, StateOf(soon));
+        Assert.Equal(TaskState.Running, GetState(soon));
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(3));
-        await _worker.AdvanceUntilAsync(() => StateOf(soon) == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => GetState(soon) == TaskState.Shutdown);
 
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(60));
-        Assert.Equal((TaskState.Running, TaskState.Running), (StateOf(late), StateOf(never)));
+        Assert.Equal((TaskState.Running, TaskState.Running), (GetState(late), GetState(never)));
     }
 
     [Fact]
@@ -48,9 +48,9 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
             _contact.RecordContact();
         }
 
-        Assert.Equal(TaskState.Running, StateOf(task));
+        Assert.Equal(TaskState.Running, GetState(task));
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(62));
-        await _worker.AdvanceUntilAsync(() => StateOf(task) == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => GetState(task) == TaskState.Shutdown);
     }
 
     public async ValueTask DisposeAsync()
@@ -62,7 +62,7 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
 
     private AssignedTask Task(int stopAfterSeconds) => _worker.NewTask() with { StopAfter = TimeSpan.FromSeconds(stopAfterSeconds) };
 
-    private TaskState? StateOf(AssignedTask task) => _worker.Said(task.Id)?.State;
+    private TaskState? GetState(AssignedTask task) => _worker.FindStatus(task.Id)?.State;
 
     private async Task RunAsync(params AssignedTask[] tasks)
     {

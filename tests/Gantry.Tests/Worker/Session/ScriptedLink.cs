@@ -50,7 +50,7 @@ internal sealed class ScriptedLink : IManagerClient
         }
     }
 
-    public void Say(ManagerToWorkerMessage message) => _down.Writer.TryWrite(message);
+    public void Send(ManagerToWorkerMessage message) => _down.Writer.TryWrite(message);
 
     /// <summary>The line breaks: what is received ends with a fault, and the next session has a line of its own.</summary>
     public void Break(string reason)
@@ -60,7 +60,7 @@ internal sealed class ScriptedLink : IManagerClient
         broken.Writer.TryComplete(new WorkerConnectionException(reason));
     }
 
-    public Task<WorkerHelloResponse> HelloAsync(WorkerHello hello, CancellationToken ct)
+    public Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct)
     {
         Interlocked.Increment(ref _hellos);
         ThrowIfDown();
@@ -82,7 +82,7 @@ internal sealed class ScriptedLink : IManagerClient
             _reports.Add(report);
     }
 
-    public Task<HeartbeatResponse> HeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
+    public Task<HeartbeatResponse> SendHeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
     {
         ThrowIfDown();
         Interlocked.Increment(ref _heartbeats);
@@ -96,10 +96,10 @@ internal sealed class ScriptedLink : IManagerClient
         return Task.CompletedTask;
     }
 
-    public Task<RegistryLogin?> LoginForAsync(NodeId node, string registryHost, CancellationToken ct) =>
+    public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
         Task.FromResult<RegistryLogin?>(null);
 
-    public Task<SecretValue?> SecretForAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct) =>
+    public Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct) =>
         Task.FromResult<SecretValue?>(null);
 
     public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) => throw new WorkerConnectionException("No streams here.");

@@ -28,7 +28,7 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
             sampler.Sample();
         }
 
-        var load = Assert.Single(sampler.Loads());
+        var load = Assert.Single(sampler.GetLoads());
 
         Assert.Equal((0.002, 1000, new IoRates(2_000, 0, 0, 0)), (load.CpuShare, load.MemoryBytes, load.Io));
     }
@@ -44,7 +44,7 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
         Use(runner, cpuMicros: 1_000, memory: 1000, received: 5_000);
         sampler.Sample();
 
-        var load = Assert.Single(sampler.Loads());
+        var load = Assert.Single(sampler.GetLoads());
 
         Assert.Equal((0, new IoRates(0, 0, 0, 0)), (load.CpuShare, load.Io));
     }

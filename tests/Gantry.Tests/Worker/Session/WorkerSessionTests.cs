@@ -37,7 +37,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
 
     public WorkerSessionTests()
     {
-        var identity = new WorkerIdentity(IdGenerator.Seeded(5).NextNode(), "n1", "127.0.0.1") { Process = "this process" };
+        var identity = new WorkerIdentity(IdGenerator.CreateSeeded(5).CreateNodeId(), "n1", "127.0.0.1") { Process = "this process" };
         _dns = new DnsServer(new DnsSettings(Loopback: null, "/none"), () => [], _worker.Time, new Random(1), NullLogger<DnsServer>.Instance);
         var ports = new PortRouteReconciler("test", NullLogger<PortRouteReconciler>.Instance);
         _routes = new ServiceDiscoveryReconciler(
@@ -76,12 +76,12 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     {
         await StartAsync();
         var task = _worker.NewTask();
-        _link.Say(Full(task));
-        await _worker.AdvanceUntilAsync(() => Told(task) == TaskState.Running);
+        _link.Send(Full(task));
+        await _worker.AdvanceUntilAsync(() => FindReportedState(task) == TaskState.Running);
 
         _link.Break("The cable was cut.");
         await _worker.AdvanceUntilAsync(() => _link.Hellos == 2);
-        _link.Say(Full(task));
+        _link.Send(Full(task));
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(3));
 
         Assert.Equal("running", Assert.Single(await _worker.ContainersAsync()).State);
@@ -96,8 +96,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         await StartAsync();
         var task = _worker.NewTask();
 
-        _link.Say(Full(task));
-        await _worker.AdvanceUntilAsync(() => Told(task) == TaskState.Running);
+        _link.Send(Full(task));
+        await _worker.AdvanceUntilAsync(() => FindReportedState(task) == TaskState.Running);
 
         Assert.Equal(3, _link.Hellos);
     }
@@ -114,7 +114,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             return new TaskCompletionSource().Task;
         };
         await StartAsync();
-        _link.Say(Full(_worker.NewTask()));
+        _link.Send(Full(_worker.NewTask()));
         await _worker.AdvanceUntilAsync(() => isStoring);
 
         _link.Break("The cable was cut.");
@@ -136,13 +136,13 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             return storing.Task;
         };
         await StartAsync();
-        _link.Say(Full(task));
+        _link.Send(Full(task));
         await _worker.AdvanceUntilAsync(() => isStoring);
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Failed);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Failed);
         storing.SetResult();
 
-        await _worker.AdvanceUntilAsync(() => Told(task) == TaskState.Failed);
+        await _worker.AdvanceUntilAsync(() => FindReportedState(task) == TaskState.Failed);
     }
 
     [Fact]
@@ -152,9 +152,9 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         await StartAsync();
         var (old, current) = (_worker.NewTask(), _worker.NewTask());
 
-        _link.Say(Full(old));
-        _link.Say(Full(current) with { Assignments = new Assignments(Term: 7, Version: 1, IsFull: true, [current], []) });
-        await _worker.AdvanceUntilAsync(() => Told(current) == TaskState.Running);
+        _link.Send(Full(old));
+        _link.Send(Full(current) with { Assignments = new Assignments(Term: 7, Version: 1, IsFull: true, [current], []) });
+        await _worker.AdvanceUntilAsync(() => FindReportedState(current) == TaskState.Running);
 
         Assert.Null(_worker.Tasks.Find(old.Id));
     }
@@ -218,12 +218,12 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     {
         await StartAsync();
         await _worker.AdvanceUntilAsync(() => _link.Hellos == 1);
-        _link.Say(Full());
-        _link.Say(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], [])));
+        _link.Send(Full());
+        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], [])));
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(3));
         Assert.Equal(1, _link.Hellos);
 
-        _link.Say(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 4, IsFull: false, [], [])));
+        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 4, IsFull: false, [], [])));
 
         await _worker.AdvanceUntilAsync(() => _link.Hellos == 2);
     }
@@ -246,7 +246,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     public async Task Names_follow_what_the_manager_says()
     {
         await StartAsync();
-        _link.Say(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [Front] }));
+        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [Front] }));
 
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
     }
@@ -259,12 +259,12 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         await StartAsync();
         var network = new AssignedNetwork(new NetworkSpec("ext", External: true), null, null, []);
 
-        _link.Say(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [network] }));
+        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [network] }));
 
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.55.77.2")));
 
         // Said again by a manager that knows no range of it.
-        _link.Say(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], []) { Networks = [network, Front] }));
+        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], []) { Networks = [network, Front] }));
 
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
         Assert.True(_dns.Names.Owns(IPAddress.Parse("10.55.77.2")));
@@ -275,10 +275,10 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     {
         await StartAsync();
         var back = new AssignedNetwork(new NetworkSpec("shop_back"), "shop", "10.128.0.128/25", [new ServiceNetworkEndpoints("shop", "db", [], [new ReplicaAddress("1", "10.128.0.130")])]);
-        _link.Say(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [Front] }));
+        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [Front] }));
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
 
-        _link.Say(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], []) { Networks = [Front with { Services = null }, back] }));
+        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], []) { Networks = [Front with { Services = null }, back] }));
 
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.130")));
         Assert.True(_dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
@@ -301,7 +301,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     private static ManagerToWorkerMessage Full(params AssignedTask[] tasks) =>
         new(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, tasks, []));
 
-    private TaskState? Told(AssignedTask task) =>
+    private TaskState? FindReportedState(AssignedTask task) =>
         _link.Reports.SelectMany(r => r.Tasks).LastOrDefault(t => t.Id == task.Id)?.Observed.State;
 
     private async Task StartAsync()

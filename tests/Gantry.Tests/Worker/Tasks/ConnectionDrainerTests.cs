@@ -15,10 +15,10 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
         var (runner, task) = await RunAsync();
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromMinutes(1) });
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(30));
-        Assert.Equal(TaskState.Running, _worker.Said(task.Id)?.State);
+        Assert.Equal(TaskState.Running, _worker.FindStatus(task.Id)?.State);
 
         _worker.Connections = 0;
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
     }
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
         var since = _worker.Time.GetUtcNow();
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromSeconds(5) });
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
 
         Assert.InRange((_worker.Time.GetUtcNow() - since).TotalSeconds, 5, 10);
     }
@@ -42,7 +42,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = null });
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
     }
 
     [Fact]
@@ -54,10 +54,10 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
         _worker.Node.Published.Set(new HashSet<string> { address });
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromMinutes(1) });
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(10));
-        Assert.Equal(TaskState.Running, _worker.Said(task.Id)?.State);
+        Assert.Equal(TaskState.Running, _worker.FindStatus(task.Id)?.State);
 
         _worker.Node.Published.Set(new HashSet<string>());
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
     }
 
     [Fact]
@@ -67,10 +67,10 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
         var (runner, task) = await RunAsync();
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromSeconds(5), IsAnnounced = true });
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(10));
-        Assert.Equal(TaskState.Running, _worker.Said(task.Id)?.State);
+        Assert.Equal(TaskState.Running, _worker.FindStatus(task.Id)?.State);
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromSeconds(5) });
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
     }
 
     [Theory]
@@ -82,7 +82,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
         var since = _worker.Time.GetUtcNow();
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromSeconds(drain), IsAnnounced = true });
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
 
         Assert.InRange((_worker.Time.GetUtcNow() - since).TotalSeconds, after, after + 10);
     }
@@ -95,10 +95,10 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
         var (runner, task) = await RunAsync();
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromMinutes(1) });
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(10));
-        Assert.Equal(TaskState.Running, _worker.Said(task.Id)?.State);
+        Assert.Equal(TaskState.Running, _worker.FindStatus(task.Id)?.State);
 
         _worker.IsSomebodyConnecting = false;
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();

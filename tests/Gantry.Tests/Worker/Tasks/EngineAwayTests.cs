@@ -34,7 +34,7 @@ public sealed class EngineAwayTests : IAsyncDisposable
         _worker.DeadProcesses.Add(_worker.Tasks.Find(dead.Id)!.Container!.Pid);
         await _worker.AdvanceUntilAsync(() => !IsReached(dead));
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(10));
-        var meanwhile = (_worker.Said(dead.Id)?.State, IsReached(dead), IsReached(alive));
+        var meanwhile = (_worker.FindStatus(dead.Id)?.State, IsReached(dead), IsReached(alive));
         _worker.DeadProcesses.Clear();
         _worker.Engine.ComeUp();
 
@@ -70,7 +70,7 @@ public sealed class EngineAwayTests : IAsyncDisposable
             if (call.Operation != "list networks" || !Volatile.Read(ref isStuck))
                 return null;
             Interlocked.Increment(ref timeouts);
-            return EngineException.DeadlinePassed(call, new EngineAddress("/simulated/docker.sock"), EngineTimeouts.Default.Call);
+            return EngineException.CreateTimeout(call, new EngineAddress("/simulated/docker.sock"), EngineTimeouts.Default.Call);
         };
         await _watch.StartAsync(Ct);
 
@@ -91,5 +91,5 @@ public sealed class EngineAwayTests : IAsyncDisposable
 
     private AssignedTask NewTask() => _worker.NewTask(spec: new ContainerSpec("sim:runs") { Networks = [new NetworkAttachment("shop_default", [])] });
 
-    private bool IsReached(AssignedTask task) => _worker.Said(task.Id) is { State: TaskState.Running, Addresses.Count: 1 };
+    private bool IsReached(AssignedTask task) => _worker.FindStatus(task.Id) is { State: TaskState.Running, Addresses.Count: 1 };
 }

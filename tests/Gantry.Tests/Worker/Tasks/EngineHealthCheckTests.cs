@@ -28,12 +28,12 @@ public sealed class EngineHealthCheckTests : IAsyncDisposable
         var task = CreateTask(healthyAfter: TimeSpan.FromDays(1), retries: 1);
         _worker.Run(task);
         await _worker.AdvanceUntilAsync(() => _checks > 40);
-        Assert.Equal(TaskHealth.Starting, _worker.Said(task.Id)?.Health);
+        Assert.Equal(TaskHealth.Starting, _worker.FindStatus(task.Id)?.Health);
 
         _isWell = true;
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.Health == TaskHealth.Healthy);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.Health == TaskHealth.Healthy);
 
-        Assert.True(_worker.Said(task.Id)?.IsHealthProvisional);
+        Assert.True(_worker.FindStatus(task.Id)?.IsHealthProvisional);
     }
 
     [Fact]
@@ -68,14 +68,14 @@ public sealed class EngineHealthCheckTests : IAsyncDisposable
 
         _isWell = false;
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.Health == TaskHealth.Unhealthy);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.Health == TaskHealth.Unhealthy);
     }
 
     [Fact]
     public async Task A_new_worker_does_not_call_a_task_starting_that_the_previous_one_found_healthy()
     {
         var task = CreateTask(healthyAfter: TimeSpan.FromDays(1));
-        var body = ContainerCreateRequestBuilder.For(task, WorkerNode.Cluster, Image, []);
+        var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, Image, []);
         await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
         await _worker.Engine.Containers.StartAsync(task.ContainerName, Ct);
         var container = ObservedTaskContainer.From(await _worker.Engine.Containers.InspectAsync(task.ContainerName, Ct));

@@ -51,11 +51,11 @@ public sealed class EngineVersionTests : IAsyncDisposable
         var vitals = new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => NodeResourceUsage.None, () => []);
         await _worker.Tasks.StartAsync(Ct);
         await _watch.StartAsync(Ct);
-        var before = await vitals.FactsAsync(Ct);
+        var before = await vitals.GetPropertiesAsync(Ct);
 
         _worker.Engine.GoDown(withContainers: false);
         await _worker.AdvanceUntilAsync(() => _watch.Problem is not null);
-        var meanwhile = await vitals.FactsAsync(Ct);
+        var meanwhile = await vitals.GetPropertiesAsync(Ct);
         _worker.Engine.Info = _worker.Engine.Info with
         {
             ServerVersion = "25.0.1",
@@ -67,7 +67,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
 
         Assert.Equal("20.10.24-simulated", before.EngineVersion);
         Assert.Equal(before, meanwhile);
-        var after = await vitals.FactsAsync(Ct);
+        var after = await vitals.GetPropertiesAsync(Ct);
         Assert.Equal(("25.0.1", "ssd", 3), (after.EngineVersion, after.EngineLabels["disk"], after.GenericResources["SSD"]));
     }
 
@@ -77,7 +77,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
         var vitals = new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => NodeResourceUsage.None, () => []);
         _worker.Engine.GoDown(withContainers: false);
 
-        var report = await vitals.ReportAsync(IdGenerator.Seeded(1).NextNode(), Ct);
+        var report = await vitals.ReportAsync(IdGenerator.CreateSeeded(1).CreateNodeId(), Ct);
 
         // What the manager knew of the node before still holds for it.
         Assert.Equal(ReportedNodeProperties.Unknown, report.Facts);

@@ -19,8 +19,8 @@ public sealed class InboundConnectionCounterTests
     [InlineData("   1: 0000000000000000FFFF00000200A8C0:1F90 0000000000000000FFFF00000100A8C0:D431 01 00000000:00000000", 1)]
     [InlineData("   1: 00000000000000000000000001000000:1F90 00000000000000000000000001000000:D431 01 00000000:00000000", 0)]
     public void Only_connections_that_others_opened_to_a_listening_port_count(string line, int expected) =>
-        Assert.Equal(expected, InboundConnectionCounter.In([Heading, Listening, line]));
+        Assert.Equal(expected, InboundConnectionCounter.CountInTable([Heading, Listening, line]));
 
     [Fact]
-    public void A_process_that_has_ended_has_none() => Assert.Equal(0, InboundConnectionCounter.Of(int.MaxValue));
+    public void A_process_that_has_ended_has_none() => Assert.Equal(0, InboundConnectionCounter.Count(int.MaxValue));
 }

@@ -18,7 +18,7 @@ public sealed class LifecycleHookRunnerTests : IAsyncDisposable
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown });
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();

@@ -55,7 +55,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await _worker.ReachesAsync(task, TaskState.Running);
         await PostAsync(Full(task with { Desired = desired }));
         await _worker.SaysAsync(task, o => o.State == TaskState.Shutdown && o.IsContainerGone == (desired == DesiredTaskState.Remove));
-        _worker.Node.Outbox.Acknowledge(_worker.Node.Outbox.Take().Mark);
+        _worker.Node.Outbox.Acknowledge(_worker.Node.Outbox.TakePending().Mark);
 
         await PostAsync(Full(task with { Observed = TaskState.Running }));
 
@@ -68,7 +68,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         var task = _worker.NewTask();
         await StartAsync(Full(task));
         await _worker.ReachesAsync(task, TaskState.Running);
-        _worker.Node.Outbox.Acknowledge(_worker.Node.Outbox.Take().Mark);
+        _worker.Node.Outbox.Acknowledge(_worker.Node.Outbox.TakePending().Mark);
 
         await PostAsync(Full(task));
 
@@ -79,11 +79,11 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     public async Task Secrets_of_a_task_that_ended_while_the_worker_was_away_are_removed()
     {
         var (gone, known) = (_worker.NewTask(), _worker.NewTask());
-        Directory.CreateDirectory(_worker.FilesOf(gone));
+        Directory.CreateDirectory(_worker.GetFiles(gone));
 
         await StartAsync(Full(known));
 
-        await WorkerNode.UntilAsync(() => !Directory.Exists(_worker.FilesOf(gone)));
+        await WorkerNode.UntilAsync(() => !Directory.Exists(_worker.GetFiles(gone)));
     }
 
     [Fact]
@@ -184,9 +184,9 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(3));
 
         _worker.Engine.ComeUp();
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
 
-        Assert.Equal(id, _worker.Said(task.Id)?.ContainerId);
+        Assert.Equal(id, _worker.FindStatus(task.Id)?.ContainerId);
         Assert.Single(await _worker.ContainersAsync());
     }
 
@@ -197,7 +197,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await StartAsync(Full(task));
         await _worker.ReachesAsync(task, TaskState.Running);
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Failed);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Failed);
     }
 
     [Fact]
@@ -239,7 +239,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         var task = Assert.Single(await RunOnFrontAsync(count: 1));
         var asked = 0;
         _worker.Engine.Gate.Fault = call => call.Operation == "remove network" && Interlocked.Increment(ref asked) == 1
-            ? EngineException.Refused(System.Net.HttpStatusCode.Forbidden, call, "network has active endpoints") : null;
+            ? EngineException.CreateRefused(System.Net.HttpStatusCode.Forbidden, call, "network has active endpoints") : null;
         _worker.Node.Networks.Assign([]);
         await PostAsync(new Assignments(Term: 1, Version: 2, IsFull: false, [], [task.Id]) { Networks = [] });
         await WorkerNode.UntilAsync(() => Volatile.Read(ref asked) == 1);
@@ -335,7 +335,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     private async Task<string> MakeAsync(AssignedTask task)
     {
         _worker.Engine.AddLocalImage(task.Image);
-        var body = ContainerCreateRequestBuilder.For(task, WorkerNode.Cluster, task.Image, []);
+        var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, task.Image, []);
         var made = await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
         await _worker.Engine.Containers.StartAsync(made.Id, Ct);
         return made.Id;

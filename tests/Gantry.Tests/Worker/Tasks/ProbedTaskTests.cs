@@ -31,14 +31,14 @@ public sealed class ProbedTaskTests : IAsyncDisposable
     [Fact]
     public async Task A_running_task_is_starting_until_its_probe_passes_and_healthy_at_once_then()
     {
-        var task = Probed();
+        var task = CreateProbedTask();
         _worker.Run(task);
         var first = await _worker.SaysAsync(task, o => o is { State: TaskState.Running, HealthOutput: not null });
         Assert.Equal((TaskHealth.Starting, "Exit code 1\nnot yet"), (first.Health, first.HealthOutput));
 
         _isWell = true;
         var before = _worker.Time.GetUtcNow();
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.Health == TaskHealth.Healthy);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.Health == TaskHealth.Healthy);
 
         Assert.InRange(_worker.Time.GetUtcNow() - before, TimeSpan.Zero, TimeSpan.FromSeconds(2));
     }
@@ -47,21 +47,21 @@ public sealed class ProbedTaskTests : IAsyncDisposable
     public async Task A_task_whose_probe_fails_again_and_again_is_unhealthy_with_the_last_output()
     {
         _isWell = true;
-        var task = Probed();
+        var task = CreateProbedTask();
         _worker.Run(task);
         await _worker.SaysAsync(task, o => o.Health == TaskHealth.Healthy);
 
         _isWell = false;
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.Health == TaskHealth.Unhealthy);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.Health == TaskHealth.Unhealthy);
 
-        Assert.Equal("Exit code 1\nnot yet", _worker.Said(task.Id)?.HealthOutput);
+        Assert.Equal("Exit code 1\nnot yet", _worker.FindStatus(task.Id)?.HealthOutput);
     }
 
     [Fact]
     public async Task Nothing_is_asked_any_more_once_the_task_is_to_stop()
     {
         _isWell = true;
-        var task = Probed();
+        var task = CreateProbedTask();
         var runner = _worker.Run(task);
         await _worker.SaysAsync(task, o => o.Health == TaskHealth.Healthy);
 
@@ -80,11 +80,11 @@ public sealed class ProbedTaskTests : IAsyncDisposable
 
         _worker.Run(task with { Observed = TaskState.Running }, container);
         await _worker.AdvanceAsync(TimeSpan.FromMilliseconds(500));
-        Assert.Null(_worker.Said(task.Id));
+        Assert.Null(_worker.FindStatus(task.Id));
         _isWell = true;
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id) is not null);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id) is not null);
 
-        Assert.Equal((TaskState.Running, TaskHealth.Healthy), (_worker.Said(task.Id)?.State, _worker.Said(task.Id)?.Health));
+        Assert.Equal((TaskState.Running, TaskHealth.Healthy), (_worker.FindStatus(task.Id)?.State, _worker.FindStatus(task.Id)?.Health));
     }
 
     [Fact]
@@ -93,9 +93,9 @@ public sealed class ProbedTaskTests : IAsyncDisposable
         var (task, container) = await RanBeforeAsync();
 
         _worker.Run(task with { Observed = TaskState.Running }, container);
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id) is not null);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id) is not null);
 
-        Assert.Equal(TaskHealth.Unhealthy, _worker.Said(task.Id)?.Health);
+        Assert.Equal(TaskHealth.Unhealthy, _worker.FindStatus(task.Id)?.Health);
     }
 
     [Fact]
@@ -118,15 +118,15 @@ public sealed class ProbedTaskTests : IAsyncDisposable
 
     private async Task<(AssignedTask Task, ObservedTaskContainer Container)> RanBeforeAsync()
     {
-        var task = Probed();
-        var body = ContainerCreateRequestBuilder.For(task, WorkerNode.Cluster, Image, []);
+        var task = CreateProbedTask();
+        var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, Image, []);
         await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
         await _worker.Engine.Containers.StartAsync(task.ContainerName, Ct);
         _worker.Time.Advance(TimeSpan.FromMinutes(5));
         return (task, ObservedTaskContainer.From(await _worker.Engine.Containers.InspectAsync(task.ContainerName, Ct)));
     }
 
-    private AssignedTask Probed() => _worker.NewTask(Image, spec: new ContainerSpec(Image)
+    private AssignedTask CreateProbedTask() => _worker.NewTask(Image, spec: new ContainerSpec(Image)
     {
         Probes = [new HealthProbe(HealthProbeType.Command, Command: ["check"]) { Interval = TimeSpan.FromSeconds(2) }],
     });

@@ -22,9 +22,9 @@ public sealed class TaskPullTests : IAsyncDisposable
 
         await _worker.AdvanceUntilAsync(() =>
         {
-            if (_worker.Said(task.Id) is { } now && said.LastOrDefault() != now.Message)
+            if (_worker.FindStatus(task.Id) is { } now && said.LastOrDefault() != now.Message)
                 said.Add(now.Message);
-            return _worker.Said(task.Id)?.State == TaskState.Running;
+            return _worker.FindStatus(task.Id)?.State == TaskState.Running;
         });
 
         Assert.Equal(
@@ -47,11 +47,11 @@ public sealed class TaskPullTests : IAsyncDisposable
 
         Assert.Equal("Pulling sim:pull-20s.", (await _worker.SaysAsync(second, o => o.PullingSince is not null)).Message);
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(first.Id)?.Message == "Pulling sim:pull-20s: 9 of 38 MiB.");
-        Assert.Equal(begun, _worker.Said(first.Id)?.PullingSince);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(first.Id)?.Message == "Pulling sim:pull-20s: 9 of 38 MiB.");
+        Assert.Equal(begun, _worker.FindStatus(first.Id)?.PullingSince);
 
-        await _worker.AdvanceUntilAsync(() => _worker.Said(first.Id)?.State == TaskState.Running);
-        Assert.Null(_worker.Said(first.Id)?.PullingSince);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(first.Id)?.State == TaskState.Running);
+        Assert.Null(_worker.FindStatus(first.Id)?.PullingSince);
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class TaskPullTests : IAsyncDisposable
     public async Task A_pull_that_stalls_ends_its_task_so_that_another_node_can_try()
     {
         _worker.Engine.Gate.Fault = call => call.Operation == "pull image"
-            ? EngineException.DeadlinePassed(call, EngineAddress.Default, EngineTimeouts.Default.PullSilence)
+            ? EngineException.CreateTimeout(call, EngineAddress.Default, EngineTimeouts.Default.PullSilence)
             : null;
         var task = _worker.NewTask("sim:runs");
 
@@ -171,12 +171,12 @@ public sealed class TaskPullTests : IAsyncDisposable
         var (first, second) = (_worker.NewTask("sim:pull-10s"), _worker.NewTask("sim:pull-10s"));
         var leaving = _worker.Run(first);
         _worker.Run(second);
-        await WorkerNode.UntilAsync(() => _worker.Said(first.Id) is not null && _worker.Said(second.Id) is not null);
+        await WorkerNode.UntilAsync(() => _worker.FindStatus(first.Id) is not null && _worker.FindStatus(second.Id) is not null);
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(1));
 
         leaving.SetDesired(first with { Desired = DesiredTaskState.Shutdown });
         await _worker.ReachesAsync(first, TaskState.Shutdown);
-        await _worker.AdvanceUntilAsync(() => _worker.Said(second.Id)?.State == TaskState.Running);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(second.Id)?.State == TaskState.Running);
 
         Assert.Equal(1, pulls);
     }
@@ -191,7 +191,7 @@ public sealed class TaskPullTests : IAsyncDisposable
             if (call.Operation != "create container" || !isFirst)
                 return null;
             isFirst = false;
-            return EngineException.Refused(HttpStatusCode.NotFound, call, "No such image: sim:runs");
+            return EngineException.CreateRefused(HttpStatusCode.NotFound, call, "No such image: sim:runs");
         };
         var task = _worker.NewTask();
 

@@ -63,8 +63,8 @@ public sealed class TaskRunnerStepTests
             from observed in Enum.GetValues<TaskState>()
             from container in Containers
             where desired != DesiredTaskState.Unrecognized && observed != TaskState.Unrecognized
-            let settle = TaskRunnerStep.Next(desired, observed, container.View) as TaskRunnerStep.ReportState
-            where settle is not null && !TaskTransitions.MayMove(observed, settle.State)
+            let settle = TaskRunnerStep.Decide(desired, observed, container.View) as TaskRunnerStep.ReportState
+            where settle is not null && !TaskTransitions.CanTransition(observed, settle.State)
             select $"{desired} {observed} {container.Name} -> {settle.State}";
 
         Assert.Equal([], moves);
@@ -89,7 +89,7 @@ public sealed class TaskRunnerStepTests
         var parts = new List<(TaskState First, TaskState Last, string Step)>();
         foreach (var state in states)
         {
-            var step = Word(TaskRunnerStep.Next(desired, state, container), state);
+            var step = Describe(TaskRunnerStep.Decide(desired, state, container), state);
             if (parts is [.., var last] && last.Step == step)
                 parts[^1] = last with { Last = state };
             else
@@ -99,7 +99,7 @@ public sealed class TaskRunnerStepTests
         return string.Join(", ", parts.Select(p => p.First == p.Last ? $"{p.First}: {p.Step}" : $"{p.First}-{p.Last}: {p.Step}"));
     }
 
-    private static string Word(TaskRunnerStep step, TaskState observed) => step switch
+    private static string Describe(TaskRunnerStep step, TaskState observed) => step switch
     {
         TaskRunnerStep.ReportState(var state, _, var isGone) => (state == observed && observed.IsTerminal() ? "stay" : $"is {state}") + (isGone ? " gone" : ""),
         _ => step.GetType().Name.ToLowerInvariant(),

@@ -29,7 +29,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         foreach (var task in tasks)
             _worker.Run(task);
 
-        await _worker.AdvanceUntilAsync(() => tasks.All(t => _worker.Said(t.Id)?.State == TaskState.Running));
+        await _worker.AdvanceUntilAsync(() => tasks.All(t => _worker.FindStatus(t.Id)?.State == TaskState.Running));
 
         Assert.Equal(4, calls.TakeWhile(c => c != "start container").Count(c => c == "create container"));
     }
@@ -58,7 +58,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         await _worker.ReachesAsync(task, TaskState.Ready);
 
         Assert.Equal(comes, comes && runner.TryRelease());
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
 
         Assert.InRange((_worker.Time.GetUtcNow() - since).TotalSeconds, after, after + 10);
         Assert.False(runner.TryRelease());
@@ -161,7 +161,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     {
         var task = _worker.NewTask();
         _worker.Engine.AddLocalImage("sim:runs");
-        var body = ContainerCreateRequestBuilder.For(task, WorkerNode.Cluster, "sim:runs", []);
+        var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, "sim:runs", []);
         var made = await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
 
         _worker.Run(task);
@@ -194,7 +194,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         Assert.Equal(TaskState.Preparing, waiting.State);
 
         _worker.Engine.ComeUp();
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
     }
 
     [Fact]
@@ -204,10 +204,10 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         _worker.Engine.AddLocalImage("sim:runs");
         _worker.Engine.Gate.Hang();
         _worker.Run(task);
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.Message.Contains("did not respond", StringComparison.Ordinal) is true);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.Message.Contains("did not respond", StringComparison.Ordinal) is true);
 
         _worker.Engine.Gate.Resume();
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Running);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
 
         Assert.Single(await _worker.ContainersAsync());
     }
@@ -222,9 +222,9 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var before = _worker.Time.GetUtcNow();
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown });
-        await _worker.AdvanceUntilAsync(() => _worker.Said(task.Id)?.State == TaskState.Shutdown);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
 
-        Assert.Equal(137, _worker.Said(task.Id)?.ExitCode);
+        Assert.Equal(137, _worker.FindStatus(task.Id)?.ExitCode);
         Assert.InRange(_worker.Time.GetUtcNow() - before, TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(4));
     }
 
@@ -280,7 +280,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         _worker.Run(task, new ObservedTaskContainer("c1", ContainerPhase.Running));
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(5));
 
-        Assert.Null(_worker.Said(task.Id));
+        Assert.Null(_worker.FindStatus(task.Id));
     }
 
     [Fact]
@@ -302,11 +302,11 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     {
         var task = _worker.NewTask(desired: DesiredTaskState.Shutdown, observed: TaskState.Failed);
         _worker.Engine.AddLocalImage("sim:exit-3");
-        var body = ContainerCreateRequestBuilder.For(task, WorkerNode.Cluster, "sim:exit-3", []);
+        var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, "sim:exit-3", []);
         var id = (await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct)).Id;
         var runner = _worker.Run(task, new ObservedTaskContainer(id, ContainerPhase.Exited) { ExitCode = 3 });
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(1));
-        Assert.Null(_worker.Said(task.Id));
+        Assert.Null(_worker.FindStatus(task.Id));
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Remove });
 

@@ -14,11 +14,11 @@ internal static class DrainBlockerFinder
     private const int SlotsNamed = 3;
 
     /// <summary>First the tasks still on the node, then those that left it and cannot be placed; by name.</summary>
-    public static IEnumerable<DrainBlockingTask> Of(Snapshot state, NodeId node)
+    public static IEnumerable<DrainBlockingTask> Find(Snapshot state, NodeId node)
     {
-        var here = state.TasksOn(node).ToList();
+        var here = state.GetTasksOnNode(node).ToList();
         var gone = here.Where(t => t is { HasEnded: true, Slot: > 0 }).Select(t => (t.ServiceId, t.Slot)).Distinct()
-            .Select(slot => Displaced(state, node, slot.ServiceId, slot.Slot)).OfType<ServiceTask>();
+            .Select(slot => FindDisplacedTask(state, node, slot.ServiceId, slot.Slot)).OfType<ServiceTask>();
         return here.Where(t => t.HoldsResources).Concat(gone).Select(t => Find(state, node, t.Id)).OfType<DrainBlockingTask>()
             .OrderBy(t => t.IsGone).ThenBy(t => t.Task, StringComparer.Ordinal);
     }
@@ -29,9 +29,9 @@ internal static class DrainBlockerFinder
         if (state.Find(node) is not { } host || state.Find(id) is not { } task)
             return null;
         if (task.NodeId == node && task.HoldsResources)
-            return OnNode(state, host, task);
-        return Displaced(state, node, task.ServiceId, task.Slot)?.Id == id
-            ? new DrainBlockingTask(id, task.Name, task.State.Word(), IsGone: true, HasNoPlace: true, $"it has stopped, but its replacement cannot be placed: {Sentence(task)}")
+            return DescribeTaskOnNode(state, host, task);
+        return FindDisplacedTask(state, node, task.ServiceId, task.Slot)?.Id == id
+            ? new DrainBlockingTask(id, task.Name, task.State.ToDisplayString(), IsGone: true, HasNoPlace: true, $"it has stopped, but its replacement cannot be placed: {FormatMessage(task)}")
             : null;
     }
 
@@ -39,20 +39,20 @@ internal static class DrainBlockerFinder
     /// The task of a slot that left this node and for which no other node fits. A task that is only waiting for its
     /// back-off does not count.
     /// </summary>
-    private static ServiceTask? Displaced(Snapshot state, NodeId node, ServiceId service, int slot)
+    private static ServiceTask? FindDisplacedTask(Snapshot state, NodeId node, ServiceId service, int slot)
     {
-        var tasks = state.TasksOf(service).Where(t => t.Slot == slot).ToList();
+        var tasks = state.GetTasks(service).Where(t => t.Slot == slot).ToList();
         return slot > 0 && tasks.LastOrDefault(t => t.NodeId is not null) is { HasEnded: true } last && last.NodeId == node ? tasks.FirstOrDefault(t => t.WantsNode && HasNoPlace(t)) : null;
     }
 
-    private static DrainBlockingTask OnNode(Snapshot state, Node node, ServiceTask task)
+    private static DrainBlockingTask DescribeTaskOnNode(Snapshot state, Node node, ServiceTask task)
     {
         var name = task.Slot > 0 ? task.Name : $"{task.Stack}_{task.Service}.{node.Name}";
-        var (why, hasNoPlace) = WhyHere(state, node, task);
-        return new DrainBlockingTask(task.Id, name, task.State.Word(), IsGone: false, hasNoPlace, why);
+        var (why, hasNoPlace) = ExplainRemainingTask(state, node, task);
+        return new DrainBlockingTask(task.Id, name, task.State.ToDisplayString(), IsGone: false, hasNoPlace, why);
     }
 
-    private static (string Why, bool HasNoPlace) WhyHere(Snapshot state, Node node, ServiceTask task)
+    private static (string Why, bool HasNoPlace) ExplainRemainingTask(Snapshot state, Node node, ServiceTask task)
     {
         if (node.State is NodeState.Down or NodeState.Suspected or NodeState.Incompatible)
             return ("its node is unreachable, so it cannot be stopped", false);
@@ -63,26 +63,26 @@ internal static class DrainBlockerFinder
         if (state.Find(task.ServiceId) is not { } service || task.Slot == 0)
             return ("it is about to be stopped", false);
 
-        var successor = state.TasksOf(task.ServiceId).LastOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && t.IsLive && t.NodeId != node.Id);
-        return successor is null ? ("its replacement is about to be created", false) : HowFar(state, service, successor);
+        var successor = state.GetTasks(task.ServiceId).LastOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && t.IsLive && t.NodeId != node.Id);
+        return successor is null ? ("its replacement is about to be created", false) : ExplainReplacement(state, service, successor);
     }
 
-    private static (string Why, bool HasNoPlace) HowFar(Snapshot state, Service service, ServiceTask successor)
+    private static (string Why, bool HasNoPlace) ExplainReplacement(Snapshot state, Service service, ServiceTask successor)
     {
         if (successor.NodeId is not { } to)
-            return ($"its replacement cannot be placed: {Sentence(successor)}{Turn(state, service)}", HasNoPlace(successor));
+            return ($"its replacement cannot be placed: {FormatMessage(successor)}{DescribeDisruptionWait(state, service)}", HasNoPlace(successor));
         var there = state.Find(to)?.Name ?? "another node";
         if (StartFirstPolicy.IsReady(service, successor))
-            return ($"its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")}.{Turn(state, service)}", false);
+            return ($"its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")}.{DescribeDisruptionWait(state, service)}", false);
         return successor.State == TaskState.Running
             ? ($"its replacement on {there} is running, but not healthy yet", false)
-            : ($"its replacement on {there} is {successor.State.Word()}: {Sentence(successor)}", false);
+            : ($"its replacement on {there} is {successor.State.ToDisplayString()}: {FormatMessage(successor)}", false);
     }
 
-    private static string Turn(Snapshot state, Service service)
+    private static string DescribeDisruptionWait(Snapshot state, Service service)
     {
-        var missing = DisruptionBudget.SlotsOut(state, service).ToList();
-        var most = DisruptionBudget.MostOut(service);
+        var missing = DisruptionBudget.GetUnavailableSlots(state, service).ToList();
+        var most = DisruptionBudget.GetMaxUnavailable(service);
         if (missing.Count < most)
             return "";
         var named = string.Join(", ", missing.Take(SlotsNamed).Select(slot => $"{service.FullName}.{slot}")) + (missing.Count > SlotsNamed ? ", …" : "");
@@ -91,5 +91,5 @@ internal static class DrainBlockerFinder
 
     private static bool HasNoPlace(ServiceTask task) => task.Observed.Message != TaskStatusMessages.NoNodeYet;
 
-    private static string Sentence(ServiceTask task) => TaskExplainer.Sentence(task.Observed.Message);
+    private static string FormatMessage(ServiceTask task) => TaskExplainer.ToSentence(task.Observed.Message);
 }

@@ -13,30 +13,30 @@ internal static partial class EngineErrorAdvisor
     // First the engine's error text, for 20.10 and later; then the advice. {0} is the service, {1} its node.
     private static readonly (Regex Words, string Advice)[] Known =
     [
-        (Capabilities(), "Node {1} may not grant all capabilities that {0} needs, for example in a restricted virtual server or sandbox: "
+        (CapabilitiesRegex(), "Node {1} may not grant all capabilities that {0} needs, for example in a restricted virtual server or sandbox: "
             + "remove privileged, keep only the required and available capabilities in cap_add, or use deploy.placement.constraints to run {0} on another node."),
-        (Runtime(), "Docker on {1} does not have this runtime. Add it to \"runtimes\" in daemon.json and restart Docker, or correct `runtime` of {0}."),
-        (DeviceDriver(), "Docker on {1} has no driver for the `gpus` or `reservations.devices` of {0}. For NVIDIA, install the NVIDIA Container Toolkit "
+        (RuntimeRegex(), "Docker on {1} does not have this runtime. Add it to \"runtimes\" in daemon.json and restart Docker, or correct `runtime` of {0}."),
+        (DeviceDriverRegex(), "Docker on {1} has no driver for the `gpus` or `reservations.devices` of {0}. For NVIDIA, install the NVIDIA Container Toolkit "
             + "on the node and restart Docker; or use deploy.placement.constraints to run {0} on a node that has a driver."),
-        (BindSource(), "Create the path on {1}; or set bind: {{create_host_path: true}} on the mount to create an empty directory; or use deploy.placement.constraints to run {0} on a node that has the path."),
-        (Device(), "Node {1} has no such device. Correct `devices` of {0}, or use deploy.placement.constraints to run it on a node that has the device."),
-        (CapabilityName(), "Correct cap_add and cap_drop of {0}. For the valid names, see 'man 7 capabilities'."),
-        (LogDriver(), "Docker on {1} has no such log driver. Correct logging.driver of {0}, or install the plugin on the node with 'docker plugin install'."),
-        (VolumeDriver(), "Docker on {1} has no such volume driver. Correct `driver` of the volumes of {0}, or install the plugin on the node with 'docker plugin install'."),
-        (CpuSet(), "Correct `cpuset` of {0}: node {1} has no such CPU."),
-        (CpuCount(), "Reduce `cpus` or deploy.resources.limits.cpus of {0}: node {1} has fewer CPUs."),
-        (LeastMemory(), "Raise mem_limit or deploy.resources.limits.memory of {0}."),
-        (User(), "The image has no such user or group. Correct `user` or group_add of {0}, or use a numeric ID."),
-        (Rlimit(), "Reduce `ulimits` of {0}: Docker on {1} does not allow values this high."),
-        (Sysctl(), "Correct `sysctls` of {0}: the kernel of {1} has no such setting, or does not allow it in containers."),
-        (StorageOption(), "Remove storage_opt of {0}, or move Docker's data on {1} to a file system that supports it: overlay2 on XFS mounted with pquota."),
-        (FileForFolder(), "{0} mounts a file over a directory, or a directory over a file. Correct the path on {1} or the target of the mount."),
-        (NoCommand(), "The command does not exist in the image. Check `command` and `entrypoint` of {0}."),
-        (NotExecutable(), "The command cannot be executed. Check `command` and `entrypoint` of {0}, and the permissions of the file in the image."),
+        (BindSourceRegex(), "Create the path on {1}; or set bind: {{create_host_path: true}} on the mount to create an empty directory; or use deploy.placement.constraints to run {0} on a node that has the path."),
+        (DeviceRegex(), "Node {1} has no such device. Correct `devices` of {0}, or use deploy.placement.constraints to run it on a node that has the device."),
+        (CapabilityNameRegex(), "Correct cap_add and cap_drop of {0}. For the valid names, see 'man 7 capabilities'."),
+        (LogDriverRegex(), "Docker on {1} has no such log driver. Correct logging.driver of {0}, or install the plugin on the node with 'docker plugin install'."),
+        (VolumeDriverRegex(), "Docker on {1} has no such volume driver. Correct `driver` of the volumes of {0}, or install the plugin on the node with 'docker plugin install'."),
+        (CpuSetRegex(), "Correct `cpuset` of {0}: node {1} has no such CPU."),
+        (CpuCountRegex(), "Reduce `cpus` or deploy.resources.limits.cpus of {0}: node {1} has fewer CPUs."),
+        (MinMemoryRegex(), "Raise mem_limit or deploy.resources.limits.memory of {0}."),
+        (UserRegex(), "The image has no such user or group. Correct `user` or group_add of {0}, or use a numeric ID."),
+        (RlimitRegex(), "Reduce `ulimits` of {0}: Docker on {1} does not allow values this high."),
+        (SysctlRegex(), "Correct `sysctls` of {0}: the kernel of {1} has no such setting, or does not allow it in containers."),
+        (StorageOptionRegex(), "Remove storage_opt of {0}, or move Docker's data on {1} to a file system that supports it: overlay2 on XFS mounted with pquota."),
+        (FileForFolderRegex(), "{0} mounts a file over a directory, or a directory over a file. Correct the path on {1} or the target of the mount."),
+        (NoCommandRegex(), "The command does not exist in the image. Check `command` and `entrypoint` of {0}."),
+        (NotExecutableRegex(), "The command cannot be executed. Check `command` and `entrypoint` of {0}, and the permissions of the file in the image."),
     ];
 
     /// <returns>Null when the container ran, or when the error text is not recognized.</returns>
-    public static string? For(Snapshot state, ServiceTask ended)
+    public static string? Suggest(Snapshot state, ServiceTask ended)
     {
         if (ended.Observed is not { ExitCode: null, StartedAt: null, Message: { Length: > 0 } message })
             return null;
@@ -45,56 +45,56 @@ internal static partial class EngineErrorAdvisor
     }
 
     [GeneratedRegex("unable to apply caps: operation not permitted")]
-    private static partial Regex Capabilities();
+    private static partial Regex CapabilitiesRegex();
 
     [GeneratedRegex("[Uu]nknown (or invalid )?runtime (specified|name)")]
-    private static partial Regex Runtime();
+    private static partial Regex RuntimeRegex();
 
     [GeneratedRegex("could not select device driver")]
-    private static partial Regex DeviceDriver();
+    private static partial Regex DeviceDriverRegex();
 
     [GeneratedRegex("bind source path does not exist")]
-    private static partial Regex BindSource();
+    private static partial Regex BindSourceRegex();
 
     [GeneratedRegex("error gathering device information")]
-    private static partial Regex Device();
+    private static partial Regex DeviceRegex();
 
     [GeneratedRegex("unknown capability")]
-    private static partial Regex CapabilityName();
+    private static partial Regex CapabilityNameRegex();
 
     [GeneratedRegex("error looking up logging plugin")]
-    private static partial Regex LogDriver();
+    private static partial Regex LogDriverRegex();
 
     [GeneratedRegex("error looking up volume plugin")]
-    private static partial Regex VolumeDriver();
+    private static partial Regex VolumeDriverRegex();
 
     [GeneratedRegex("Requested CPUs are not available")]
-    private static partial Regex CpuSet();
+    private static partial Regex CpuSetRegex();
 
     [GeneratedRegex("[Rr]ange of CPUs is from")]
-    private static partial Regex CpuCount();
+    private static partial Regex CpuCountRegex();
 
     [GeneratedRegex("Minimum memory limit allowed")]
-    private static partial Regex LeastMemory();
+    private static partial Regex MinMemoryRegex();
 
     [GeneratedRegex("[Uu]nable to find (user|group)")]
-    private static partial Regex User();
+    private static partial Regex UserRegex();
 
     [GeneratedRegex("error setting rlimit")]
-    private static partial Regex Rlimit();
+    private static partial Regex RlimitRegex();
 
     [GeneratedRegex("open (/proc/sys/|sysctl )")]
-    private static partial Regex Sysctl();
+    private static partial Regex SysctlRegex();
 
     [GeneratedRegex("--storage-opt is supported only")]
-    private static partial Regex StorageOption();
+    private static partial Regex StorageOptionRegex();
 
     [GeneratedRegex("error mounting .*not a directory")]
-    private static partial Regex FileForFolder();
+    private static partial Regex FileForFolderRegex();
 
     [GeneratedRegex("exec: .*(no such file or directory|executable file not found)")]
-    private static partial Regex NoCommand();
+    private static partial Regex NoCommandRegex();
 
     [GeneratedRegex("exec: .*permission denied")]
-    private static partial Regex NotExecutable();
+    private static partial Regex NotExecutableRegex();
 }

@@ -13,34 +13,34 @@ internal static class PlacementScoreExplainer
     private const int MostScored = 10;
     private const int MostRefusing = 10;
 
-    public static List<NodeFitResult> Of(NodeRanking survey, ServiceTask task)
+    public static List<NodeFitResult> Explain(NodeRanking survey, ServiceTask task)
     {
         var own = survey.Scores.FirstOrDefault(s => s.NodeId == task.NodeId);
         var shown = survey.Scores.Take(MostScored).ToList();
         if (own is not null && !shown.Contains(own))
             shown.Add(own);
-        var refusing = TaskExplainer.NodesOf(survey.Refusals.OrderBy(r => r.NodeId == task.NodeId ? 0 : 1)).Take(MostRefusing);
-        return [.. shown.Select(s => Scored(s, survey.Strategy, task)), .. refusing];
+        var refusing = TaskExplainer.ToNodeResults(survey.Refusals.OrderBy(r => r.NodeId == task.NodeId ? 0 : 1)).Take(MostRefusing);
+        return [.. shown.Select(s => ToFitResult(s, survey.Strategy, task)), .. refusing];
     }
 
-    private static NodeFitResult Scored(NodeScore score, SchedulingStrategy strategy, ServiceTask task) =>
-        new(score.Node, true, []) { HasTask = score.NodeId == task.NodeId, Score = [.. Facts(score, strategy)] };
+    private static NodeFitResult ToFitResult(NodeScore score, SchedulingStrategy strategy, ServiceTask task) =>
+        new(score.Node, true, []) { HasTask = score.NodeId == task.NodeId, Score = [.. GetDetails(score, strategy)] };
 
-    private static IEnumerable<ExplanationDetail> Facts(NodeScore score, SchedulingStrategy strategy)
+    private static IEnumerable<ExplanationDetail> GetDetails(NodeScore score, SchedulingStrategy strategy)
     {
         foreach (var branch in score.Branches)
             yield return new ExplanationDetail(branch.Property, $"{(branch.Value.Length > 0 ? branch.Value : "-")}: {branch.Tasks}");
         if (score.Wished is { } wished)
-            yield return new ExplanationDetail("wished", Number(wished));
-        var failures = new ExplanationDetail("failures", score.IsTroubled ? $"{score.RecentFailures}, avoided" : Number(score.RecentFailures));
+            yield return new ExplanationDetail("wished", FormatNumber(wished));
+        var failures = new ExplanationDetail("failures", score.IsTroubled ? $"{score.RecentFailures}, avoided" : FormatNumber(score.RecentFailures));
         IEnumerable<ExplanationDetail> own = strategy switch
         {
             SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized =>
-                [new("of service", Number(score.ServiceTasks)), failures, new("reserved", Share(score.ReservedShare)), new("tasks", Number(score.Tasks))],
-            SchedulingStrategy.Binpack => [new("reserved with it", Share(score.HeldShareAfter)), new("tasks", Number(score.Tasks)), failures],
-            SchedulingStrategy.RoundRobin => [new("turn", Number(score.Turn ?? 0)), failures],
+                [new("of service", FormatNumber(score.ServiceTasks)), failures, new("reserved", FormatShare(score.ReservedShare)), new("tasks", FormatNumber(score.Tasks))],
+            SchedulingStrategy.Binpack => [new("reserved with it", FormatShare(score.HeldShareAfter)), new("tasks", FormatNumber(score.Tasks)), failures],
+            SchedulingStrategy.RoundRobin => [new("turn", FormatNumber(score.Turn ?? 0)), failures],
             SchedulingStrategy.Epvm =>
-                [new("memory cost", Cost(score.Epvm?.Memory)), new("cpu cost", Cost(score.Epvm?.Cpu)), new("cost", Cost(score.Epvm?.Total)), failures],
+                [new("memory cost", FormatCost(score.Epvm?.Memory)), new("cpu cost", FormatCost(score.Epvm?.Cpu)), new("cost", FormatCost(score.Epvm?.Total)), failures],
             _ => throw new ArgumentOutOfRangeException(nameof(strategy), strategy, "No such strategy."),
         };
         foreach (var fact in own)
@@ -48,9 +48,9 @@ internal static class PlacementScoreExplainer
         yield return new ExplanationDetail("image", score.HasImage ? "here" : "-");
     }
 
-    private static string Number(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string FormatNumber(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Share(double share) => string.Create(CultureInfo.InvariantCulture, $"{share * 100:0.#} %");
+    private static string FormatShare(double share) => string.Create(CultureInfo.InvariantCulture, $"{share * 100:0.#} %");
 
-    private static string Cost(double? cost) => (cost ?? 0).ToString("0.0000", CultureInfo.InvariantCulture);
+    private static string FormatCost(double? cost) => (cost ?? 0).ToString("0.0000", CultureInfo.InvariantCulture);
 }

@@ -11,66 +11,66 @@ namespace Gantry.Manager.Orchestration.Planning.Explaining;
 internal static class ServiceExplainer
 {
     /// <returns>The explanation, and the task whose last log lines should be added; null when there is none.</returns>
-    public static (Explanation Explanation, ServiceTask? Task) Of(Snapshot state, Service service, DateTimeOffset now)
+    public static (Explanation Explanation, ServiceTask? Task) Explain(Snapshot state, Service service, DateTimeOffset now)
     {
-        var tasks = state.TasksOf(service.Id).ToList();
+        var tasks = state.GetTasks(service.Id).ToList();
         if (service.IsHalted)
-            return Halted(state, service, tasks, now);
+            return ExplainHalted(state, service, tasks, now);
         if (service.IsRemoved)
-            return (Plain(service, "removing", $"The service is being removed: {TasksAre(tasks.Count(t => !t.HasEnded))} still stopping."), null);
+            return (CreateExplanation(service, "removing", $"The service is being removed: {FormatTaskCount(tasks.Count(t => !t.HasEnded))} still stopping."), null);
         if (service.IsStopped)
-            return (Plain(service, "stopped", "The stack of this service was stopped.") with { Fix = $"Start the stack: gantry stack start {service.Stack}" }, null);
+            return (CreateExplanation(service, "stopped", "The stack of this service was stopped.") with { Fix = $"Start the stack: gantry stack start {service.Stack}" }, null);
 
         var live = tasks.Where(t => t.IsLive).ToList();
         if (service.Spec.Mode.IsJob && live.Count == 0)
-            return Idle(state, service, tasks);
+            return ExplainIdleJob(state, service, tasks);
         if (live.Find(t => t.Observed.IsPaused) is { } paused)
-            return (Paused(service, paused), null);
-        var inService = live.Count(t => IsHeardInService(state, t));
-        if (Worst(state, live) is { } worst)
+            return (ExplainPaused(service, paused), null);
+        var inService = live.Count(t => IsReachableAndInService(state, t));
+        if (FindWorstTask(state, live) is { } worst)
         {
-            var task = TaskExplainer.Of(state, worst, now);
+            var task = TaskExplainer.Explain(state, worst, now);
             var summary = $"{inService} of {live.Count} tasks are ready. {worst.Name}: {task.Summary}";
             var logsOf = FindTaskWithLogs(state, worst);
             return (task with { Subject = service.FullName, State = worst.IsCrashLooping ? ServiceTask.CrashLoop : "degraded", Summary = summary }, logsOf);
         }
 
-        if (ConflictingPortDetector.ReasonOf(state, service) is { } held)
-            return (PortHeld(service, inService, held), null);
-        return NothingLive(state, service, tasks, live.Count, now);
+        if (ConflictingPortDetector.DescribeConflict(state, service) is { } held)
+            return (ExplainPortConflict(service, inService, held), null);
+        return ExplainSteadyState(state, service, tasks, live.Count, now);
     }
 
-    private static (Explanation, ServiceTask?) Idle(Snapshot state, Service job, List<ServiceTask> tasks)
+    private static (Explanation, ServiceTask?) ExplainIdleJob(Snapshot state, Service job, List<ServiceTask> tasks)
     {
-        if (JobRunQueries.Newest(state, job) is not { } run)
-            return (Plain(job, "waiting", $"The job has not run yet{(job.Spec.Cron is { } cron ? $": it runs on the schedule {cron.Schedule}" : "")}."), null);
+        if (JobRunQueries.FindLatestRun(state, job) is not { } run)
+            return (CreateExplanation(job, "waiting", $"The job has not run yet{(job.Spec.Cron is { } cron ? $": it runs on the schedule {cron.Schedule}" : "")}."), null);
         var word = run.State.ToString().ToLowerInvariant();
         return run.State is JobRunState.Failed or JobRunState.Cancelled
-            ? (Plain(job, word, $"Run {run.Number} {word}. {run.Reason}") with { Fix = $"Run it again: gantry job run {job.FullName}" }, tasks.LastOrDefault(t => t.Run == run.Number))
-            : (Plain(job, word, run.Reason is null ? $"Run {run.Number} {word}." : $"Run {run.Number} is {word}: {run.Reason}."), null);
+            ? (CreateExplanation(job, word, $"Run {run.Number} {word}. {run.Reason}") with { Fix = $"Run it again: gantry job run {job.FullName}" }, tasks.LastOrDefault(t => t.Run == run.Number))
+            : (CreateExplanation(job, word, run.Reason is null ? $"Run {run.Number} {word}." : $"Run {run.Number} is {word}: {run.Reason}."), null);
     }
 
     // The logs of a task that was replaced normally do not explain why its successor is waiting.
     private static ServiceTask? FindTaskWithLogs(Snapshot state, ServiceTask task) =>
         task is { State: >= TaskState.Starting, IsCrashLooping: false } ? task
-        : TaskExplanationDetailCollector.Predecessor(state, task) is { } previous && (previous.HasFailed || !previous.IsStopRequested) ? previous
+        : TaskExplanationDetailCollector.FindPredecessor(state, task) is { } previous && (previous.HasFailed || !previous.IsStopRequested) ? previous
         : null;
 
-    private static string TasksAre(int count) => count == 1 ? "1 task is" : $"{count} tasks are";
+    private static string FormatTaskCount(int count) => count == 1 ? "1 task is" : $"{count} tasks are";
 
-    private static Explanation Paused(Service service, ServiceTask task) =>
-        Plain(service, "degraded", $"The container of {task.Name} is paused and does not answer requests.") with
+    private static Explanation ExplainPaused(Service service, ServiceTask task) =>
+        CreateExplanation(service, "degraded", $"The container of {task.Name} is paused and does not answer requests.") with
         {
             Fix = $"If a volume backup paused it, wait for the backup. Otherwise run this on its node: docker unpause {task.Observed.ContainerId}",
         };
 
-    private static Explanation PortHeld(Service service, int inService, string held) =>
-        Plain(service, "degraded", $"{TasksAre(inService)} ready, but {held}. The port is not published while it is in use.") with
+    private static Explanation ExplainPortConflict(Service service, int inService, string held) =>
+        CreateExplanation(service, "degraded", $"{FormatTaskCount(inService)} ready, but {held}. The port is not published while it is in use.") with
         {
             Fix = "Stop the other process or change its port; the port of the service is then published within seconds. Or publish another port.",
         };
 
-    private static (Explanation, ServiceTask?) Halted(Snapshot state, Service service, List<ServiceTask> tasks, DateTimeOffset now)
+    private static (Explanation, ServiceTask?) ExplainHalted(Snapshot state, Service service, List<ServiceTask> tasks, DateTimeOffset now)
     {
         var failed = tasks.LastOrDefault(t => t.Revision == service.Revision && (t.State is TaskState.Failed or TaskState.Rejected || t.Observed.FailedItsCheck));
         // A task that never ran has no exit code; the reason is then the one that stopped the update.
@@ -83,22 +83,22 @@ internal static class ServiceExplainer
             1 => $"1 task of the {other} revision keeps running",
             _ => $"{old} tasks of the {other} revision keep running",
         };
-        var explanation = Plain(service, "halted", $"The last {what} was stopped, and {kept}. {TaskExplainer.Sentence(service.HaltReason ?? "")}") with
+        var explanation = CreateExplanation(service, "halted", $"The last {what} was stopped, and {kept}. {TaskExplainer.ToSentence(service.HaltReason ?? "")}") with
         {
-            Facts = failed is null ? [] : [.. TaskExplanationDetailCollector.Of(state, failed, now).Where(f => hasRun || f.Name != TaskExplanationDetailCollector.LastExit)],
-            Fix = failed is null ? $"Fix the compose file and deploy again, or retry the update: gantry service update --force {service.FullName}" : TaskExitAdvisor.For(state, failed),
+            Facts = failed is null ? [] : [.. TaskExplanationDetailCollector.Collect(state, failed, now).Where(f => hasRun || f.Name != TaskExplanationDetailCollector.LastExit)],
+            Fix = failed is null ? $"Fix the compose file and deploy again, or retry the update: gantry service update --force {service.FullName}" : TaskExitAdvisor.Suggest(state, failed),
         };
         return (explanation, failed);
     }
 
-    private static (Explanation, ServiceTask?) NothingLive(Snapshot state, Service service, List<ServiceTask> tasks, int live, DateTimeOffset now)
+    private static (Explanation, ServiceTask?) ExplainSteadyState(Snapshot state, Service service, List<ServiceTask> tasks, int live, DateTimeOffset now)
     {
         if (live > 0)
         {
             var warnings = tasks.Where(t => t.IsLive).SelectMany(t => t.Observed.EngineWarnings).Distinct();
             var undone = service.Rollback is { IsRequested: false } ? service.Rollback : null;
             var ready = live == 1 ? "The only task is ready." : $"All {live} tasks are ready.";
-            return (Plain(service, "running", undone is null ? ready : $"{ready} The last update was rolled back. {TaskExplainer.Sentence(undone.Reason)}") with
+            return (CreateExplanation(service, "running", undone is null ? ready : $"{ready} The last update was rolled back. {TaskExplainer.ToSentence(undone.Reason)}") with
             {
                 Fix = undone is null ? null : $"Correct the cause and deploy again. To see all failed tasks: gantry deployment inspect {service.Stack}",
                 Facts = [.. warnings.Select(w => new ExplanationDetail(TaskExplanationDetailCollector.EngineWarning, w))],
@@ -106,34 +106,34 @@ internal static class ServiceExplainer
         }
 
         if (tasks.MaxBy(t => (t.EndedAt ?? t.CreatedAt, t.RestartCount)) is not { } last)
-            return (NeverPlaced(state, service), null);
+            return (ExplainNeverPlaced(state, service), null);
         if (service.WantedReplicas == 0 && service.Spec.Mode == ServiceMode.Replicated)
-            return (Plain(service, "running", "The service has 0 replicas."), null);
+            return (CreateExplanation(service, "running", "The service has 0 replicas."), null);
 
-        var explained = TaskExplainer.Of(state, last, now);
+        var explained = TaskExplainer.Explain(state, last, now);
         return (explained with { Subject = service.FullName, Summary = $"The service has no running task. {last.Name}: {explained.Summary}" }, last);
     }
 
-    private static Explanation NeverPlaced(Snapshot state, Service service)
+    private static Explanation ExplainNeverPlaced(Snapshot state, Service service)
     {
         if (!service.Spec.Mode.IsGlobal)
-            return Plain(service, "running", "The service has 0 replicas.");
-        return PendingTaskScheduler.CaRotationPendingNode(state, service) is { } missing
-            ? Plain(service, "degraded", $"The service has no task, and is {TaskExplainer.Sentence(missing)}") with { Fix = "Check the nodes: gantry node ls" }
-            : Plain(service, "running", "The placement rules of the service exclude every node.");
+            return CreateExplanation(service, "running", "The service has 0 replicas.");
+        return PendingTaskScheduler.DescribeNoEligibleNode(state, service) is { } missing
+            ? CreateExplanation(service, "degraded", $"The service has no task, and is {TaskExplainer.ToSentence(missing)}") with { Fix = "Check the nodes: gantry node ls" }
+            : CreateExplanation(service, "running", "The placement rules of the service exclude every node.");
     }
 
     // Tasks that cannot be placed or started come first, then failing ones, then those still in progress.
-    private static ServiceTask? Worst(Snapshot state, List<ServiceTask> live) =>
-        live.Where(t => t.IsCrashLooping || !IsHeardInService(state, t))
+    private static ServiceTask? FindWorstTask(Snapshot state, List<ServiceTask> live) =>
+        live.Where(t => t.IsCrashLooping || !IsReachableAndInService(state, t))
             .OrderBy(t => t.Observed.Health == TaskHealth.Unhealthy ? 0 : 1)
             .ThenByDescending(t => t.RestartCount)
             .ThenBy(t => t.State)
             .ThenBy(t => t.Slot)
             .FirstOrDefault();
 
-    private static bool IsHeardInService(Snapshot state, ServiceTask task) => task.IsInService && NodeLossTracker.UnheardOn(state, task) is null;
+    private static bool IsReachableAndInService(Snapshot state, ServiceTask task) => task.IsInService && NodeLossTracker.FindUnreachableNode(state, task) is null;
 
-    private static Explanation Plain(Service service, string word, string summary) =>
+    private static Explanation CreateExplanation(Service service, string word, string summary) =>
         new(service.FullName, word, summary, [], [], [], null);
 }

@@ -9,7 +9,7 @@ internal static class TaskExitAdvisor
     private const int CannotInvoke = 126;
     private const int NotFound = 127;
 
-    public static string For(Snapshot state, ServiceTask ended)
+    public static string Suggest(Snapshot state, ServiceTask ended)
     {
         var limits = state.FindRevision(ended.ServiceId, ended.Revision)?.Container.Limits;
         var seen = ended.Observed;
@@ -21,8 +21,8 @@ internal static class TaskExitAdvisor
         }
 
         if (seen.FailedItsCheck)
-            return HealthCheckAdvisor.For(state, ended);
-        if (EngineErrorAdvisor.For(state, ended) is { } advice)
+            return HealthCheckAdvisor.Suggest(state, ended);
+        if (EngineErrorAdvisor.Suggest(state, ended) is { } advice)
             return advice;
         return seen.ExitCode switch
         {

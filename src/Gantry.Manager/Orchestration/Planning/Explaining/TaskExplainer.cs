@@ -15,80 +15,80 @@ internal static class TaskExplainer
     // Every server is also a node: there is none only until its worker has connected.
     private const string NoNode = "The server's own worker has not connected yet. Check it with: gantry doctor";
 
-    public static Explanation Of(Snapshot state, ServiceTask task, DateTimeOffset now)
+    public static Explanation Explain(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         if (task is { IsLive: true, State: < TaskState.Ready } && VolumeProblem.Find(state, task) is { } problem)
-            return new Explanation(task.Name, task.StateWord, $"The task is waiting for its data. {problem.Reason}", TaskExplanationDetailCollector.Of(state, task, now), [], [], problem.Fix);
-        return Explain(state, task, now);
+            return new Explanation(task.Name, task.StateWord, $"The task is waiting for its data. {problem.Reason}", TaskExplanationDetailCollector.Collect(state, task, now), [], [], problem.Fix);
+        return BuildExplanation(state, task, now);
     }
 
-    private static Explanation Explain(Snapshot state, ServiceTask task, DateTimeOffset now)
+    private static Explanation BuildExplanation(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        var (summary, fix) = Reason(state, task, now);
+        var (summary, fix) = ExplainState(state, task, now);
         var placement = task is { WantsNode: true, NotBefore: null } ? PendingTaskScheduler.Explain(state, task, now) : null;
         var unplaced = placement as PlacementDecision.Unschedulable;
-        var survey = task is { NodeId: not null, IsLive: true, Slot: > 0 } ? PendingTaskScheduler.Survey(state, task, now) : null;
+        var survey = task is { NodeId: not null, IsLive: true, Slot: > 0 } ? PendingTaskScheduler.RankNodes(state, task, now) : null;
         return new Explanation(
             task.Name,
             task.StateWord,
             unplaced is null ? summary : $"The task is waiting for a node: {unplaced.Summary}.",
-            TaskExplanationDetailCollector.Of(state, task, now),
-            unplaced is not null ? NodesOf(unplaced.Refusals) : survey is not null ? PlacementScoreExplainer.Of(survey, task) : [],
+            TaskExplanationDetailCollector.Collect(state, task, now),
+            unplaced is not null ? ToNodeResults(unplaced.Refusals) : survey is not null ? PlacementScoreExplainer.Explain(survey, task) : [],
             [],
             unplaced is null ? fix : unplaced.SuggestedChange?.Text ?? NoNode);
     }
 
-    internal static List<NodeFitResult> NodesOf(IEnumerable<PlacementRejection> refusals) =>
+    internal static List<NodeFitResult> ToNodeResults(IEnumerable<PlacementRejection> refusals) =>
         [.. refusals.GroupBy(r => r.Node).Select(g => new NodeFitResult(g.Key, false, [.. g.Select(r => r.Reason)]))];
 
-    private static (string Summary, string? Fix) Reason(Snapshot state, ServiceTask task, DateTimeOffset now)
+    private static (string Summary, string? Fix) ExplainState(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         if (task.HasEnded)
-            return Ended(state, task);
-        if (NodeLossTracker.UnheardOn(state, task) is { } node)
-            return Unheard(state, task, node);
+            return ExplainEnded(state, task);
+        if (NodeLossTracker.FindUnreachableNode(state, task) is { } node)
+            return ExplainUnreachableNode(state, task, node);
         if (task.NotBefore is { } due && due > now && task.State < TaskState.Assigned)
-            return BacksOff(state, task, due, now);
+            return ExplainBackoff(state, task, due, now);
         if (task.Desired >= DesiredTaskState.Shutdown)
-            return Stops(state, task);
+            return ExplainStopping(state, task);
         if (task.Desired == DesiredTaskState.Ready)
-            return Waits(state, task);
+            return ExplainWaiting(state, task);
         if (task.State < TaskState.Assigned)
             return ("The task is waiting to be scheduled.", null);
         if (task.State < TaskState.Running)
-            return OnItsWay(state, task);
-        return task.IsCrashLooping && TaskExplanationDetailCollector.Predecessor(state, task) is { } last
-            ? ($"The task is running, but it was restarted {task.RestartCount} times in a row. The previous task ended: {Sentence(last.Observed.Reason)}", TaskExitAdvisor.For(state, last))
-            : Runs(state, task);
+            return ExplainStarting(state, task);
+        return task.IsCrashLooping && TaskExplanationDetailCollector.FindPredecessor(state, task) is { } last
+            ? ($"The task is running, but it was restarted {task.RestartCount} times in a row. The previous task ended: {ToSentence(last.Observed.Reason)}", TaskExitAdvisor.Suggest(state, last))
+            : ExplainRunning(state, task);
     }
 
-    private static (string, string?) Ended(Snapshot state, ServiceTask task)
+    private static (string, string?) ExplainEnded(Snapshot state, ServiceTask task)
     {
-        var next = Next(state, task);
+        var next = DescribeSuccessor(state, task);
         return task.State is TaskState.Failed or TaskState.Rejected || task.Observed.FailedItsCheck
-            ? ($"The task failed: {Sentence(task.Observed.Reason)} {next}", TaskExitAdvisor.For(state, task))
-            : ($"The task ended: {Sentence(task.Observed.Message)} {next}", null);
+            ? ($"The task failed: {ToSentence(task.Observed.Reason)} {next}", TaskExitAdvisor.Suggest(state, task))
+            : ($"The task ended: {ToSentence(task.Observed.Message)} {next}", null);
     }
 
-    private static (string, string?) Unheard(Snapshot state, ServiceTask task, Node node)
+    private static (string, string?) ExplainUnreachableNode(Snapshot state, ServiceTask task, Node node)
     {
         var see = $"Check the node: gantry node inspect {node.Name}";
-        var problem = $"Node {node.Name} has been {NodeWord(node.State)} since {node.StateSince:HH:mm:ss} UTC: {Sentence(node.Problem ?? "")}";
+        var problem = $"Node {node.Name} has been {FormatNodeState(node.State)} since {node.StateSince:HH:mm:ss} UTC: {ToSentence(node.Problem ?? "")}";
         if (task is { IsLost: false, Desired: <= DesiredTaskState.Running } && node.State is NodeState.Down or NodeState.EngineDown
-            && state.Find(task.ServiceId) is { } service && LostTaskRetentionReason.Of(state, service) is { } tie)
+            && state.Find(task.ServiceId) is { } service && LostTaskRetentionReason.Find(state, service) is { } tie)
         {
             return (
-                $"The last known state of the task is {task.State.Word()}. It is waiting for node {node.Name}, which has been {NodeWord(node.State)} since {node.StateSince:HH:mm:ss} UTC. It is not replaced on another node, because {tie.Why}.",
+                $"The last known state of the task is {task.State.ToDisplayString()}. It is waiting for node {node.Name}, which has been {FormatNodeState(node.State)} since {node.StateSince:HH:mm:ss} UTC. It is not replaced on another node, because {tie.Why}.",
                 node.IsManager ? see : $"{see}. If the node is gone for good: gantry node rm {node.Name}");
         }
 
         var summary = task.IsLost
-            ? $"The task was marked as lost at {task.LostAt:HH:mm:ss} UTC, but may still be running on its node. {problem} {Next(state, task)}"
-            : $"The last known state of the task is {task.State.Word()}. {problem}";
+            ? $"The task was marked as lost at {task.LostAt:HH:mm:ss} UTC, but may still be running on its node. {problem} {DescribeSuccessor(state, task)}"
+            : $"The last known state of the task is {task.State.ToDisplayString()}. {problem}";
         return (summary, see);
     }
 
-    private static string NodeWord(NodeState state) => state switch
+    private static string FormatNodeState(NodeState state) => state switch
     {
         NodeState.Suspected => "unreachable",
         NodeState.Down => "down",
@@ -98,39 +98,39 @@ internal static class TaskExplainer
         _ => throw new ArgumentOutOfRangeException(nameof(state), state, "No such state."),
     };
 
-    private static string Next(Snapshot state, ServiceTask task)
+    private static string DescribeSuccessor(Snapshot state, ServiceTask task)
     {
-        var successor = state.TasksOf(task.ServiceId).LastOrDefault(t => t.IsLive && t.Slot == task.Slot && (t.Slot > 0 || t.NodeId == task.NodeId));
-        return successor is null ? "The task has not been replaced." : $"Its replacement, task {successor.Id.Value.Shown}, is {successor.State.Word()}.";
+        var successor = state.GetTasks(task.ServiceId).LastOrDefault(t => t.IsLive && t.Slot == task.Slot && (t.Slot > 0 || t.NodeId == task.NodeId));
+        return successor is null ? "The task has not been replaced." : $"Its replacement, task {successor.Id.Value.Shown}, is {successor.State.ToDisplayString()}.";
     }
 
-    private static (string, string?) BacksOff(Snapshot state, ServiceTask task, DateTimeOffset due, DateTimeOffset now)
+    private static (string, string?) ExplainBackoff(Snapshot state, ServiceTask task, DateTimeOffset due, DateTimeOffset now)
     {
-        var last = TaskExplanationDetailCollector.Predecessor(state, task);
-        var why = last is null ? "the previous task failed" : $"the previous task ended: {Sentence(last.Observed.Reason)}";
+        var last = TaskExplanationDetailCollector.FindPredecessor(state, task);
+        var why = last is null ? "the previous task failed" : $"the previous task ended: {ToSentence(last.Observed.Reason)}";
         var wait = Math.Ceiling((due - now).TotalSeconds);
-        return ($"The task restarts in {wait:0} s (restart {task.RestartCount} in a row), because {why}", last is null ? null : TaskExitAdvisor.For(state, last));
+        return ($"The task restarts in {wait:0} s (restart {task.RestartCount} in a row), because {why}", last is null ? null : TaskExitAdvisor.Suggest(state, last));
     }
 
-    private static (string, string?) Stops(Snapshot state, ServiceTask task) => task.Observed.FailedItsCheck
-        ? ($"{Sentence(task.Observed.Reason)} The task is being stopped for this reason.", TaskExitAdvisor.For(state, task))
+    private static (string, string?) ExplainStopping(Snapshot state, ServiceTask task) => task.Observed.FailedItsCheck
+        ? ($"{ToSentence(task.Observed.Reason)} The task is being stopped for this reason.", TaskExitAdvisor.Suggest(state, task))
         : ("The task is being stopped.", null);
 
-    private static (string, string?) Waits(Snapshot state, ServiceTask task)
+    private static (string, string?) ExplainWaiting(Snapshot state, ServiceTask task)
     {
-        if (state.Find(task.ServiceId) is { } service && ServiceStartPrerequisiteCheck.Waiting(state, service) is { } waiting)
+        if (state.Find(task.ServiceId) is { } service && ServiceStartPrerequisiteCheck.GetWaitReason(state, service) is { } waiting)
         {
             var blocking = service.Spec.DependsOn.Select(d => d.Service).FirstOrDefault(d => waiting.Contains(d, StringComparison.Ordinal));
             return ($"The task is {waiting}.", blocking is null ? null : $"To see why: gantry explain {task.Stack}_{blocking}");
         }
 
-        var old = state.TasksOf(task.ServiceId).FirstOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && !t.HasEnded);
+        var old = state.GetTasks(task.ServiceId).FirstOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && !t.HasEnded);
         return old is null
             ? ("The task is being prepared.", null)
             : ($"The task is waiting for the previous task {old.Id.Value.Shown} to end, so that they never run at the same time.", null);
     }
 
-    private static (string, string?) OnItsWay(Snapshot state, ServiceTask task)
+    private static (string, string?) ExplainStarting(Snapshot state, ServiceTask task)
     {
         var node = task.NodeId is { } id ? state.Find(id) : null;
         if (node is null)
@@ -138,34 +138,34 @@ internal static class TaskExplainer
         if (node.State != NodeState.Ready)
             return ($"The task's node {node.Name} is unreachable.", "Check the node: gantry node ls");
         if (task is { State: TaskState.Ready, RunsSharedPreStart: null }
-            && state.TasksOf(task.ServiceId).FirstOrDefault(t => t is { RunsSharedPreStart: true, State: < TaskState.Running }) is { } first)
+            && state.GetTasks(task.ServiceId).FirstOrDefault(t => t is { RunsSharedPreStart: true, State: < TaskState.Running }) is { } first)
         {
             return ($"The task is waiting for {first.Name} to finish pre_start.", $"To see its progress: gantry explain {first.Name}");
         }
 
         if (task.Observed.PullingSince is { } since)
-            return ($"Node {node.Name} has been pulling the image since {since:HH:mm:ss} UTC: {Sentence(task.Observed.Message)}", ImagePullFailureAdvisor.For(state, task, node));
-        return ($"Node {node.Name} accepted the task at {task.Observed.At:HH:mm:ss} UTC: {Sentence(task.Observed.Message)}", null);
+            return ($"Node {node.Name} has been pulling the image since {since:HH:mm:ss} UTC: {ToSentence(task.Observed.Message)}", ImagePullFailureAdvisor.Suggest(state, task, node));
+        return ($"Node {node.Name} accepted the task at {task.Observed.At:HH:mm:ss} UTC: {ToSentence(task.Observed.Message)}", null);
     }
 
-    private static (string, string?) Runs(Snapshot state, ServiceTask task) => task.Observed.Health switch
+    private static (string, string?) ExplainRunning(Snapshot state, ServiceTask task) => task.Observed.Health switch
     {
         TaskHealth.Healthy => ("The task is running and healthy.", null),
         TaskHealth.None => ("The task is running; it has no health check.", null),
-        TaskHealth.Starting => NotHealthyYet(state, task),
-        TaskHealth.Unhealthy => ($"The task is unhealthy and about to be replaced. {Sentence(task.Observed.Reason)}", HealthCheckAdvisor.For(state, task)),
+        TaskHealth.Starting => ExplainNotHealthyYet(state, task),
+        TaskHealth.Unhealthy => ($"The task is unhealthy and about to be replaced. {ToSentence(task.Observed.Reason)}", HealthCheckAdvisor.Suggest(state, task)),
         TaskHealth.Unrecognized => ("The task is running; this version of Gantry does not know its health state.", null),
         _ => throw new ArgumentOutOfRangeException(nameof(task), task.Observed.Health, "No such health."),
     };
 
-    private static (string, string?) NotHealthyYet(Snapshot state, ServiceTask task)
+    private static (string, string?) ExplainNotHealthyYet(Snapshot state, ServiceTask task)
     {
         if (task.Observed.HealthWords is { } words)
-            return ($"The task is running, but its health check has not passed yet: {Sentence(words)}", HealthCheckAdvisor.For(state, task));
-        return TaskExplanationDetailCollector.Predecessor(state, task) is { } last && last.Observed.FailedItsCheck
-            ? ($"The task is running, but its health check has not passed yet. The previous task ended: {Sentence(last.Observed.Reason)}", HealthCheckAdvisor.For(state, task))
+            return ($"The task is running, but its health check has not passed yet: {ToSentence(words)}", HealthCheckAdvisor.Suggest(state, task));
+        return TaskExplanationDetailCollector.FindPredecessor(state, task) is { } last && last.Observed.FailedItsCheck
+            ? ($"The task is running, but its health check has not passed yet. The previous task ended: {ToSentence(last.Observed.Reason)}", HealthCheckAdvisor.Suggest(state, task))
             : ("The task is running, but its health check has not passed yet.", null);
     }
 
-    internal static string Sentence(string message) => message.Length == 0 ? "the reason is unknown." : message.TrimEnd('.') + ".";
+    internal static string ToSentence(string message) => message.Length == 0 ? "the reason is unknown." : message.TrimEnd('.') + ".";
 }

@@ -12,65 +12,65 @@ internal static class TaskExplanationDetailCollector
 
     private const int LongestOutput = 1_000;
 
-    public static IReadOnlyList<ExplanationDetail> Of(Snapshot state, ServiceTask task, DateTimeOffset now)
+    public static IReadOnlyList<ExplanationDetail> Collect(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        var ended = task.HasEnded ? task : Predecessor(state, task);
+        var ended = task.HasEnded ? task : FindPredecessor(state, task);
         (string Name, string? Value)[] facts =
         [
             ("node", task.NodeId is { } id ? state.Find(id)?.Name ?? id.ToString() : null),
             ("image", state.FindRevision(task.ServiceId, task.Revision)?.Container.Image),
-            .. Times(task, now),
-            .. ended is null ? [] : Ends(ended, now),
-            .. Health(task, ended),
+            .. DescribeTimes(task, now),
+            .. ended is null ? [] : DescribeTermination(ended, now),
+            .. DescribeHealth(task, ended),
             .. task.Observed.EngineWarnings.Select(w => (EngineWarning, (string?)w)),
         ];
         return [.. facts.Where(f => f.Value is { Length: > 0 }).Select(f => new ExplanationDetail(f.Name, f.Value ?? ""))];
     }
 
     /// <summary>The newest task of the slot that has ended.</summary>
-    public static ServiceTask? Predecessor(Snapshot state, ServiceTask task) =>
-        state.TasksOf(task.ServiceId)
+    public static ServiceTask? FindPredecessor(Snapshot state, ServiceTask task) =>
+        state.GetTasks(task.ServiceId)
             .Where(t => t.Id != task.Id && t.HasEnded && t.Slot == task.Slot && (t.Slot > 0 || t.NodeId == task.NodeId))
             .MaxBy(t => (t.EndedAt ?? t.CreatedAt, t.RestartCount));
 
-    private static IEnumerable<(string, string?)> Times(ServiceTask task, DateTimeOffset now)
+    private static IEnumerable<(string, string?)> DescribeTimes(ServiceTask task, DateTimeOffset now)
     {
         if (task is { HasEnded: false, Observed: { PullingSince: { } begun, At: var heard } })
         {
-            yield return ("pull", $"for {Words(now - begun)}, since {begun:yyyy-MM-ddTHH:mm:ssZ}");
-            yield return ("last progress", $"{Words(now - heard)} ago: {task.Observed.Message}");
+            yield return ("pull", $"for {FormatDuration(now - begun)}, since {begun:yyyy-MM-ddTHH:mm:ssZ}");
+            yield return ("last progress", $"{FormatDuration(now - heard)} ago: {task.Observed.Message}");
         }
 
         if (task is { IsInService: true, InServiceSince: { } since })
-            yield return ("ready", $"for {Words(now - since)}");
+            yield return ("ready", $"for {FormatDuration(now - since)}");
         if (task.RestartCount > 0)
             yield return ("restarts in a row", $"{task.RestartCount}");
         if (task.NotBefore is { } due && due > now)
             yield return ("not before", $"{due:yyyy-MM-ddTHH:mm:ssZ}");
     }
 
-    private static IEnumerable<(string, string?)> Ends(ServiceTask ended, DateTimeOffset now)
+    private static IEnumerable<(string, string?)> DescribeTermination(ServiceTask ended, DateTimeOffset now)
     {
-        yield return (LastExit, ExitOf(ended, now));
+        yield return (LastExit, FormatExit(ended, now));
         if (ended.Observed.OomKilled)
             yield return ("out of memory", "yes");
     }
 
-    private static IEnumerable<(string, string?)> Health(ServiceTask task, ServiceTask? ended)
+    private static IEnumerable<(string, string?)> DescribeHealth(ServiceTask task, ServiceTask? ended)
     {
         if (task.Observed.Health != TaskHealth.None)
             yield return ("health", task.Observed.Health.ToString().ToLowerInvariant());
-        yield return ("health output", Short(task.Observed.HealthOutput ?? ended?.Observed.HealthOutput));
+        yield return ("health output", Truncate(task.Observed.HealthOutput ?? ended?.Observed.HealthOutput));
     }
 
-    private static string ExitOf(ServiceTask ended, DateTimeOffset now)
+    private static string FormatExit(ServiceTask ended, DateTimeOffset now)
     {
-        var code = ended.Observed.ExitCode is { } exit ? $"code {exit}" : ended.State.Word();
-        var ago = ended.EndedAt is { } at ? $", {Words(now - at)} ago" : "";
+        var code = ended.Observed.ExitCode is { } exit ? $"code {exit}" : ended.State.ToDisplayString();
+        var ago = ended.EndedAt is { } at ? $", {FormatDuration(now - at)} ago" : "";
         return $"{code}{ago}: {ended.Observed.Reason}";
     }
 
-    private static string Words(TimeSpan span) => span switch
+    private static string FormatDuration(TimeSpan span) => span switch
     {
         { TotalSeconds: < 90 } => $"{Math.Max(0, span.TotalSeconds):0} s",
         { TotalMinutes: < 90 } => $"{span.TotalMinutes:0} min",
@@ -78,5 +78,5 @@ internal static class TaskExplanationDetailCollector
         _ => $"{span.TotalDays:0} days",
     };
 
-    private static string? Short(string? text) => text is { Length: > LongestOutput } ? text[..LongestOutput] + "…" : text?.Trim();
+    private static string? Truncate(string? text) => text is { Length: > LongestOutput } ? text[..LongestOutput] + "…" : text?.Trim();
 }

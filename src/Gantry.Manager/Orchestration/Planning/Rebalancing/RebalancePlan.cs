@@ -23,16 +23,16 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
 
     /// <param name="most">Maximum concurrent moves in total.</param>
     /// <param name="perService">Maximum concurrent moves of one service.</param>
-    public static RebalancePlan For(Snapshot state, int most, int perService, DateTimeOffset now)
+    public static RebalancePlan Create(Snapshot state, int most, int perService, DateTimeOffset now)
     {
-        var underWay = state.Tasks.Where(t => t is { IsLive: true, Move: not null }).Select(t => UnderWayOf(state, t)).OfType<PlannedMove>().ToList();
+        var underWay = state.Tasks.Where(t => t is { IsLive: true, Move: not null }).Select(t => FindMoveInProgress(state, t)).OfType<PlannedMove>().ToList();
         var moves = new List<PlannedMove>();
 
         // Each move is applied to a copy, so that the next one takes it into account.
         var copy = new Transaction(state, NoLimits, static () => { });
         foreach (var move in underWay)
             copy.Put(move.Task with { NodeId = move.To.Id, Move = null });
-        while (underWay.Count + moves.Count < most && Best(copy.State, state, Full(underWay.Concat(moves), perService), now) is { } best)
+        while (underWay.Count + moves.Count < most && FindBestMove(copy.State, state, FindServicesAtLimit(underWay.Concat(moves), perService), now) is { } best)
         {
             moves.Add(best);
             copy.Put(best.Task with { NodeId = best.To.Id });
@@ -41,18 +41,18 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
         return new RebalancePlan(underWay, moves);
     }
 
-    private static HashSet<ServiceId> Full(IEnumerable<PlannedMove> moves, int perService) =>
+    private static HashSet<ServiceId> FindServicesAtLimit(IEnumerable<PlannedMove> moves, int perService) =>
         [.. moves.CountBy(m => m.Task.ServiceId).Where(of => of.Value >= perService).Select(of => of.Key)];
 
-    private static PlannedMove? UnderWayOf(Snapshot state, ServiceTask task) =>
+    private static PlannedMove? FindMoveInProgress(Snapshot state, ServiceTask task) =>
         task is { NodeId: { } from, Move.To: { } to } && state.Find(from) is { } source && state.Find(to) is { } target
             ? new PlannedMove(task, source, target, default, "it was already scheduled to move")
             : null;
 
     /// <param name="before">The state without the planned moves: a task already moved in the copy is not moved again.</param>
-    private static PlannedMove? Best(Snapshot state, Snapshot before, HashSet<ServiceId> full, DateTimeOffset now) =>
-        Candidates(state, before, full).Take(MostLookedAt)
-            .Select(task => MoveOf(state, task, now)).OfType<PlannedMove>()
+    private static PlannedMove? FindBestMove(Snapshot state, Snapshot before, HashSet<ServiceId> full, DateTimeOffset now) =>
+        FindCandidates(state, before, full).Take(MostLookedAt)
+            .Select(task => PlanMove(state, task, now)).OfType<PlannedMove>()
             .OrderBy(m => m.Gain).ThenBy(m => m.Task.Name, StringComparer.Ordinal).ThenBy(m => m.Task.Id)
             .FirstOrDefault();
 
@@ -60,24 +60,24 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
     /// One task per service and node, because those on one node are interchangeable: the highest slot, as when scaling
     /// down.
     /// </summary>
-    private static IEnumerable<ServiceTask> Candidates(Snapshot state, Snapshot before, HashSet<ServiceId> full) =>
+    private static IEnumerable<ServiceTask> FindCandidates(Snapshot state, Snapshot before, HashSet<ServiceId> full) =>
         from service in state.Services
-        where !full.Contains(service.Id) && MayMove(state, service)
+        where !full.Contains(service.Id) && CanMove(state, service)
         orderby service.FullName
-        from onNode in state.TasksOf(service.Id).Where(t => t.IsLive && before.Find(t.Id)?.NodeId == t.NodeId).GroupBy(t => t.NodeId)
+        from onNode in state.GetTasks(service.Id).Where(t => t.IsLive && before.Find(t.Id)?.NodeId == t.NodeId).GroupBy(t => t.NodeId)
         where onNode.Key is { } node && state.Find(node) is { IsSteady: true, Availability: NodeAvailability.Active }
         select onNode.MaxBy(t => t.Slot);
 
-    private static bool MayMove(Snapshot state, Service service) =>
+    private static bool CanMove(Snapshot state, Service service) =>
         service is { IsRemoved: false, IsStopped: false, IsHalted: false, WantedReplicas: > 0, Spec.Mode: ServiceMode.Replicated }
         && service.Spec.Restart.Condition != RestartCondition.None
         && service.Spec.NodeLoss is not { Keeps: true }
         && (service.Spec.Placement.Strategy ?? state.Settings.Scheduling) == SchedulingStrategy.Spread
-        && !KeepsData(state, service.Container)
+        && !HasLocalData(state, service.Container)
         && service.ImageVolumePaths.Count == 0
         && IsWhole(state, service);
 
-    private static bool KeepsData(Snapshot state, ContainerSpec container) => container.Mounts.Any(mount => mount.Type switch
+    private static bool HasLocalData(Snapshot state, ContainerSpec container) => container.Mounts.Any(mount => mount.Type switch
     {
         MountType.Tmpfs or MountType.Image => false,
         MountType.Volume => mount.Source is null || state.FindVolume(mount.Source) is not { } known || known.Spec.IsLocal,
@@ -89,18 +89,18 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
     /// <summary>Every slot has one task in service, of the newest revision, and nothing else is in progress.</summary>
     private static bool IsWhole(Snapshot state, Service service)
     {
-        var live = state.TasksOf(service.Id).Where(t => !t.IsOver).ToList();
+        var live = state.GetTasks(service.Id).Where(t => !t.IsOver).ToList();
         return live.Count == service.WantedReplicas
             && live.TrueForAll(t => t.IsInService && t.Revision == service.Revision)
-            && !DisruptionBudget.SlotsOut(state, service).Any();
+            && !DisruptionBudget.GetUnavailableSlots(state, service).Any();
     }
 
-    private static PlannedMove? MoveOf(Snapshot state, ServiceTask task, DateTimeOffset now)
+    private static PlannedMove? PlanMove(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        if (PendingTaskScheduler.Survey(state, task, now) is not { Scores: var scores } || scores.FirstOrDefault(s => s.NodeId == task.NodeId) is not { } here)
+        if (PendingTaskScheduler.RankNodes(state, task, now) is not { Scores: var scores } || scores.FirstOrDefault(s => s.NodeId == task.NodeId) is not { } here)
             return null;
         var there = scores[0];
-        if (there.NodeId == here.NodeId || TaskMoveEvaluator.Of(here, there, $"{task.Stack}_{task.Service}") is not var (gain, why))
+        if (there.NodeId == here.NodeId || TaskMoveEvaluator.Evaluate(here, there, $"{task.Stack}_{task.Service}") is not var (gain, why))
             return null;
         return state.Find(here.NodeId) is { } from && state.Find(there.NodeId) is { } to ? new PlannedMove(task, from, to, gain, why) : null;
     }

@@ -42,7 +42,7 @@ internal static class Rebalancer
         var state = tx.State;
         if (state.Settings.Rebalance != RebalanceMode.Auto || state.Nodes.Any(n => IsRecent(n.StateSince)) || state.Tasks.Any(t => IsRecent(t.Move?.Since)))
             return;
-        Put(tx, RebalancePlan.For(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, now), actor: null, now);
+        Put(tx, RebalancePlan.Create(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, now), actor: null, now);
 
         bool IsRecent(DateTimeOffset? at) => at is { } known && now - known < Calm;
     }

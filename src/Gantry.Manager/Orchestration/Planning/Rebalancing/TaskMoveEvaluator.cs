@@ -16,28 +16,28 @@ internal static class TaskMoveEvaluator
     private const int LeastTasks = 2;
 
     /// <returns>Null when the task should stay where it is.</returns>
-    public static (MoveGain Gain, string Why)? Of(NodeScore here, NodeScore there, string service)
+    public static (MoveGain Gain, string Why)? Evaluate(NodeScore here, NodeScore there, string service)
     {
         if (there.IsTroubled || there.RecentFailures > here.RecentFailures)
             return null;
         if (here.Branches.Zip(there.Branches).FirstOrDefault(level => level.First.Tasks != level.Second.Tasks) is ({ } mine, { } other))
-            return BySpread(mine, other, service);
+            return CompareSpread(mine, other, service);
         if (here.Wished != there.Wished)
-            return ByWish(here, there);
-        return here.ServiceTasks == there.ServiceTasks ? ByLoad(here, there)
+            return ComparePreferences(here, there);
+        return here.ServiceTasks == there.ServiceTasks ? CompareLoad(here, there)
             : here.ServiceTasks > there.ServiceTasks ? (new MoveGain(2, here.ServiceTasks - there.ServiceTasks), $"{here.Node} has {here.ServiceTasks + 1} of {service}, {there.Node} {there.ServiceTasks}")
             : null;
     }
 
-    private static (MoveGain, string)? BySpread(SpreadGroupTaskCount here, SpreadGroupTaskCount there, string service) => here.Tasks > there.Tasks
+    private static (MoveGain, string)? CompareSpread(SpreadGroupTaskCount here, SpreadGroupTaskCount there, string service) => here.Tasks > there.Tasks
         ? (new MoveGain(0, here.Tasks - there.Tasks), $"{here.Property} '{here.Value}' has {here.Tasks + 1} of {service}, '{there.Value}' {there.Tasks}")
         : null;
 
-    private static (MoveGain, string)? ByWish(NodeScore here, NodeScore there) => here.Wished is { } mine && there.Wished is { } other && other > mine
+    private static (MoveGain, string)? ComparePreferences(NodeScore here, NodeScore there) => here.Wished is { } mine && there.Wished is { } other && other > mine
         ? (new MoveGain(1, other - mine), $"{there.Node} has the preference weight {other}, {here.Node} {mine}")
         : null;
 
-    private static (MoveGain, string)? ByLoad(NodeScore here, NodeScore there)
+    private static (MoveGain, string)? CompareLoad(NodeScore here, NodeScore there)
     {
         var share = here.HeldShareAfter - there.HeldShareAfter;
         if (share >= LeastShare)

@@ -22,7 +22,7 @@ internal static class CronRunReconciler
     public static void Apply(ReconcileContext context, Service service, CronPolicy cron)
     {
         // In a plan no time passes. Another machine may know other time zones than the one that accepted the file.
-        if (context.IsPlan || CronSchedule.Of(cron) is not { } schedule)
+        if (context.IsPlan || CronSchedule.FromPolicy(cron) is not { } schedule)
             return;
         if (service.IsCronSuspended)
         {
@@ -30,25 +30,25 @@ internal static class CronRunReconciler
             return;
         }
 
-        var delay = JobRunQueries.DelayOf(service, cron);
+        var delay = JobRunQueries.GetJitter(service, cron);
         var until = context.Now - delay;
-        var handled = HandledUntil(context, service, cron);
+        var handled = GetLastHandledTime(context, service, cron);
         if (handled is null || handled > context.Now + MostAhead)
-            Restart(context, service, new ObservedCronSchedule(cron.Schedule, cron.TimeZone, context.Now, context.Tx.State.RunsOf(service.Id).LastOrDefault()?.Number ?? 0));
-        else if (schedule.Last(handled.Value, until) is { } due)
-            CreateFor(context, service, cron, due, isLate: until - due > Punctual);
+            Restart(context, service, new ObservedCronSchedule(cron.Schedule, cron.TimeZone, context.Now, context.Tx.State.GetRuns(service.Id).LastOrDefault()?.Number ?? 0));
+        else if (schedule.GetLastOccurrence(handled.Value, until) is { } due)
+            CreateScheduledRun(context, service, cron, due, isLate: until - due > Punctual);
 
         // Never earlier than the time from which the schedule counts.
-        if (schedule.Next(handled > until ? handled.Value : handled is null ? context.Now : until) is { } next)
+        if (schedule.GetNextOccurrence(handled > until ? handled.Value : handled is null ? context.Now : until) is { } next)
             context.Schedule.Schedule(service.Id, next + delay);
     }
 
     /// <returns>The last time that needs no run any more; null when the schedule is new.</returns>
-    private static DateTimeOffset? HandledUntil(ReconcileContext context, Service service, CronPolicy cron)
+    private static DateTimeOffset? GetLastHandledTime(ReconcileContext context, Service service, CronPolicy cron)
     {
         if (service.CronStart is not { } start || start.Schedule != cron.Schedule || start.TimeZone != cron.TimeZone)
             return null;
-        var newest = context.Tx.State.RunsOf(service.Id).LastOrDefault(r => r.ScheduledFor is not null && r.Number > start.AfterRun)?.ScheduledFor;
+        var newest = context.Tx.State.GetRuns(service.Id).LastOrDefault(r => r.ScheduledFor is not null && r.Number > start.AfterRun)?.ScheduledFor;
         return newest > start.At ? newest : start.At;
     }
 
@@ -58,9 +58,9 @@ internal static class CronRunReconciler
             context.Tx.Put(service with { CronStart = start });
     }
 
-    private static void CreateFor(ReconcileContext context, Service service, CronPolicy cron, DateTimeOffset due, bool isLate)
+    private static void CreateScheduledRun(ReconcileContext context, Service service, CronPolicy cron, DateTimeOffset due, bool isLate)
     {
-        var earlier = context.Tx.State.RunsOf(service.Id).Where(r => !r.HasFinished).ToList();
+        var earlier = context.Tx.State.GetRuns(service.Id).Where(r => !r.HasFinished).ToList();
         var run = JobReconciler.Create(context, service, JobTrigger.Cron, due);
         if (isLate && cron.Missed == CronMissedRunPolicy.Skip)
             JobReconciler.Finish(context, run, JobRunState.Skipped, "No server was running at the scheduled time, or the clock was changed.");

@@ -8,28 +8,28 @@ namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 /// <summary>How far a deployment has come with a job: it succeeds once a run of the new revision has. Pure.</summary>
 internal static class JobDeploymentProgressCalculator
 {
-    public static ServiceDeploymentProgress Of(ReconcileContext context, Service service)
+    public static ServiceDeploymentProgress Calculate(ReconcileContext context, Service service)
     {
         var state = context.Tx.State;
         if (service.IsStopped || service.WantedReplicas == 0)
-            return new ServiceDeploymentProgress(service.Name, state.TasksOf(service.Id).All(t => t.IsOver) ? DeploymentState.Succeeded : DeploymentState.Running, 0, 0);
+            return new ServiceDeploymentProgress(service.Name, state.GetTasks(service.Id).All(t => t.IsOver) ? DeploymentState.Succeeded : DeploymentState.Running, 0, 0);
 
         // A schedule runs nothing at the deploy.
         if (service.Spec.Cron is not null)
             return new ServiceDeploymentProgress(service.Name, DeploymentState.Succeeded, 0, 0) { IsScheduled = true };
 
         var wanted = service.Spec.Mode.IsGlobal ? context.NodesFor(service).Count : service.WantedReplicas;
-        if (JobRunQueries.Deciding(state, service) is not { } run || JobRunQueries.IsToBeRepeated(service, run))
+        if (JobRunQueries.FindDecidingRun(state, service) is not { } run || JobRunQueries.IsToBeRepeated(service, run))
             return new ServiceDeploymentProgress(service.Name, DeploymentState.Running, wanted, 0);
         if (run.Trigger == JobTrigger.Rollback)
             return new ServiceDeploymentProgress(service.Name, DeploymentState.Succeeded, 0, 0);
-        return new ServiceDeploymentProgress(service.Name, StateOf(run), run.Wanted > 0 ? run.Wanted : wanted, run.Succeeded)
+        return new ServiceDeploymentProgress(service.Name, ToDeploymentState(run), run.Wanted > 0 ? run.Wanted : wanted, run.Succeeded)
         {
             Failures = run.Failed,
             Blocked = run.State == JobRunState.Succeeded ? null : run.Reason,
         };
     }
 
-    private static DeploymentState StateOf(JobRun run) =>
+    private static DeploymentState ToDeploymentState(JobRun run) =>
         !run.HasFinished ? DeploymentState.Running : run.State == JobRunState.Succeeded ? DeploymentState.Succeeded : DeploymentState.Failed;
 }

@@ -15,10 +15,10 @@ internal static class JobHistoryPruner
     public static void Apply(ReconcileContext context, Service service)
     {
         var tx = context.Tx;
-        var runs = tx.State.RunsOf(service.Id).ToList();
-        var kept = service.IsRemoved ? [] : Kept(service, runs);
-        var tasks = tx.State.TasksOf(service.Id).ToList();
-        foreach (var task in tasks.Where(t => t.HasEnded).GroupBy(t => (t.Run, t.Slot, Node: t.Slot > 0 ? null : t.NodeId)).SelectMany(slot => Surplus(kept, slot.Key.Run, slot)))
+        var runs = tx.State.GetRuns(service.Id).ToList();
+        var kept = service.IsRemoved ? [] : GetRetainedRuns(service, runs);
+        var tasks = tx.State.GetTasks(service.Id).ToList();
+        foreach (var task in tasks.Where(t => t.HasEnded).GroupBy(t => (t.Run, t.Slot, Node: t.Slot > 0 ? null : t.NodeId)).SelectMany(slot => FindSurplusTasks(kept, slot.Key.Run, slot)))
         {
             if (tx.IsFull)
                 return;
@@ -32,12 +32,12 @@ internal static class JobHistoryPruner
             tx.Remove(run);
     }
 
-    private static IEnumerable<ServiceTask> Surplus(HashSet<int> kept, int? run, IEnumerable<ServiceTask> slot) =>
+    private static IEnumerable<ServiceTask> FindSurplusTasks(HashSet<int> kept, int? run, IEnumerable<ServiceTask> slot) =>
         run is { } number && kept.Contains(number) ? slot.OrderByDescending(t => t.CreatedAt).ThenByDescending(t => t.RestartCount).Skip(TasksPerSlot) : slot;
 
     // Two more decide what happens next: without the last success a job would run again, and without the last time of its
     // schedule a run could be started twice.
-    private static HashSet<int> Kept(Service service, List<JobRun> runs)
+    private static HashSet<int> GetRetainedRuns(Service service, List<JobRun> runs)
     {
         var most = service.Spec.Cron?.History ?? JobPolicy.DefaultHistory;
         var finished = Enumerable.Reverse(runs).Where(r => r.HasFinished).ToList();

@@ -21,8 +21,8 @@ internal static class JobReconciler
         else
             CreateDue(context, service);
 
-        var unfinished = context.Tx.State.RunsOf(service.Id).Where(r => !r.HasFinished).ToList();
-        var waitsFor = unfinished.Count > 0 ? ServiceStartPrerequisiteCheck.Waiting(context.Tx.State, service) : null;
+        var unfinished = context.Tx.State.GetRuns(service.Id).Where(r => !r.HasFinished).ToList();
+        var waitsFor = unfinished.Count > 0 ? ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) : null;
         foreach (var run in unfinished.TakeWhile(_ => !context.Tx.IsFull))
             JobRunReconciler.Apply(context, service, run, waitsFor);
         StopLeftOvers(context, service);
@@ -32,7 +32,7 @@ internal static class JobReconciler
     /// <summary>Creates a run. Its number is the next one in the store, so that a repeated transaction creates the same run again.</summary>
     public static JobRun Create(ReconcileContext context, Service service, JobTrigger trigger, DateTimeOffset? scheduledFor = null)
     {
-        var run = JobRunQueries.Next(context.Tx.State, service, trigger, context.Now) with { ScheduledFor = scheduledFor };
+        var run = JobRunQueries.CreateNextRun(context.Tx.State, service, trigger, context.Now) with { ScheduledFor = scheduledFor };
         context.Tx.Put(run);
         return run;
     }
@@ -41,7 +41,7 @@ internal static class JobReconciler
     {
         context.Tx.Put(run with { State = state, Reason = reason, FinishedAt = context.Now });
         var word = state.ToString().ToLowerInvariant();
-        context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.Ended(state), $"{run.Name} {word}{(reason is null ? "." : $": {reason}")}") { Stack = run.Stack, Service = run.Service });
+        context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.FromFinalState(state), $"{run.Name} {word}{(reason is null ? "." : $": {reason}")}") { Stack = run.Stack, Service = run.Service });
     }
 
     private static void CreateDue(ReconcileContext context, Service service)
@@ -54,17 +54,17 @@ internal static class JobReconciler
         }
 
         // A run that has not started yet gets the newest revision.
-        foreach (var run in tx.State.RunsOf(service.Id).Where(r => r is { HasFinished: false, StartedAt: null } && r.Revision != service.Revision).ToList())
+        foreach (var run in tx.State.GetRuns(service.Id).Where(r => r is { HasFinished: false, StartedAt: null } && r.Revision != service.Revision).ToList())
             tx.Put(run with { Revision = service.Revision });
         if (service.Spec.Cron is { } cron)
             CronRunReconciler.Apply(context, service, cron);
-        else if (service.WantedReplicas > 0 && JobRunQueries.Current(tx.State, service).All(run => JobRunQueries.IsToBeRepeated(service, run)))
+        else if (service.WantedReplicas > 0 && JobRunQueries.GetCurrentRuns(tx.State, service).All(run => JobRunQueries.IsToBeRepeated(service, run)))
             Create(context, service, JobTrigger.Deploy);
     }
 
     private static void RemoveWhenRead(ReconcileContext context, Service oneOff)
     {
-        if (JobRunQueries.Newest(context.Tx.State, oneOff)?.FinishedAt + OneOffsKeptFor is not { } due)
+        if (JobRunQueries.FindLatestRun(context.Tx.State, oneOff)?.FinishedAt + OneOffsKeptFor is not { } due)
             return;
         if (due <= context.Now)
             context.Tx.Put(oneOff with { IsRemoved = true });
@@ -74,7 +74,7 @@ internal static class JobReconciler
 
     private static void CancelAll(ReconcileContext context, Service service)
     {
-        foreach (var run in context.Tx.State.RunsOf(service.Id).Where(r => !r.HasFinished).ToList().TakeWhile(_ => !context.Tx.IsFull))
+        foreach (var run in context.Tx.State.GetRuns(service.Id).Where(r => !r.HasFinished).ToList().TakeWhile(_ => !context.Tx.IsFull))
             Finish(context, run, JobRunState.Cancelled, service.IsRemoved ? "The service was removed." : "The stack was stopped.");
 
         // Runs that were due while the service was stopped are skipped.
@@ -86,8 +86,8 @@ internal static class JobReconciler
     private static void StopLeftOvers(ReconcileContext context, Service service)
     {
         var state = context.Tx.State;
-        var unfinished = state.RunsOf(service.Id).Where(r => !r.HasFinished).Select(r => (int?)r.Number).ToHashSet();
-        foreach (var task in state.TasksOf(service.Id).Where(t => !t.HasEnded && !t.IsStopRequested && !unfinished.Contains(t.Run)).ToList().TakeWhile(_ => !context.Tx.IsFull))
+        var unfinished = state.GetRuns(service.Id).Where(r => !r.HasFinished).Select(r => (int?)r.Number).ToHashSet();
+        foreach (var task in state.GetTasks(service.Id).Where(t => !t.HasEnded && !t.IsStopRequested && !unfinished.Contains(t.Run)).ToList().TakeWhile(_ => !context.Tx.IsFull))
             context.Stop(task);
     }
 }

@@ -15,25 +15,25 @@ internal static class JobRunReconciler
     /// <param name="waitsFor">What the service needs before it may start, for display; null when it may.</param>
     public static void Apply(ReconcileContext context, Service service, JobRun run, string? waitsFor)
     {
-        if (run.StartedAt is null && Predecessor(context, service, run) is { } predecessor)
+        if (run.StartedAt is null && DescribeBlockingRun(context, service, run) is { } predecessor)
         {
             Put(context, run, run with { Reason = predecessor });
             return;
         }
 
-        var slots = JobSlot.Of(context, service, run);
-        var next = Counted(context, service, run, slots, waitsFor);
-        if (slots.Select(s => s.FinalFailure(service.Spec.Restart)).FirstOrDefault(t => t is not null) is { } final)
-            JobReconciler.Finish(context, next, JobRunState.Failed, ReasonOf(context, final));
+        var slots = JobSlot.ListForRun(context, service, run);
+        var next = UpdateCounts(context, service, run, slots, waitsFor);
+        if (slots.Select(s => s.FindFinalFailure(service.Spec.Restart)).FirstOrDefault(t => t is not null) is { } final)
+            JobReconciler.Finish(context, next, JobRunState.Failed, DescribeFailure(context, final));
         else if (slots.Count > 0 && next.Succeeded == next.Wanted)
             JobReconciler.Finish(context, next, JobRunState.Succeeded, reason: null);
-        else if (DeadlineOf(context, service, next) is { } deadline)
+        else if (GetExceededDeadline(context, service, next) is { } deadline)
             JobReconciler.Finish(context, next, JobRunState.Failed, $"It did not finish within its deadline of {deadline.TotalSeconds:0.###} s.");
         else
             Continue(context, service, Put(context, run, next), slots, mayStart: waitsFor is null);
     }
 
-    private static JobRun Counted(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, string? waitsFor)
+    private static JobRun UpdateCounts(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, string? waitsFor)
     {
         var next = run with
         {
@@ -46,14 +46,14 @@ internal static class JobRunReconciler
     }
 
     /// <returns>Which earlier run it waits for, for display; null when it may start.</returns>
-    private static string? Predecessor(ReconcileContext context, Service service, JobRun run)
+    private static string? DescribeBlockingRun(ReconcileContext context, Service service, JobRun run)
     {
         if (service.Spec.Cron is { Overlap: CronOverlapPolicy.Allow })
             return null;
         var state = context.Tx.State;
-        if (state.RunsOf(service.Id).FirstOrDefault(r => !r.HasFinished && r.Number < run.Number) is { } unfinished)
+        if (state.GetRuns(service.Id).FirstOrDefault(r => !r.HasFinished && r.Number < run.Number) is { } unfinished)
             return $"waiting for run {unfinished.Number} to finish{(unfinished.Revision == run.Revision ? "" : ", which runs the previous version")}";
-        return state.TasksOf(service.Id).FirstOrDefault(t => t.Run != run.Number && !t.IsOver) is { } task ? $"waiting for {task.Name} of an earlier run to stop" : null;
+        return state.GetTasks(service.Id).FirstOrDefault(t => t.Run != run.Number && !t.IsOver) is { } task ? $"waiting for {task.Name} of an earlier run to stop" : null;
     }
 
     private static void Continue(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, bool mayStart)
@@ -61,19 +61,19 @@ internal static class JobRunReconciler
         var room = service.Spec.Job?.Parallelism ?? int.MaxValue;
         foreach (var task in slots.SelectMany(s => s.Tasks.Tasks).Where(t => t.IsLive).TakeWhile(_ => !context.Tx.IsFull))
         {
-            Tend(context, service, run, task, mayStart);
+            ReconcileTask(context, service, run, task, mayStart);
             room--;
         }
 
         foreach (var slot in slots.Where(s => s.IsVacant).TakeWhile(_ => room > 0 && !context.Tx.IsFull))
         {
-            var delay = slot.Delay(service.Spec.Restart);
-            context.MakeTask(service, slot.Tasks, mayStart ? DesiredTaskState.Running : DesiredTaskState.Ready, delay > TimeSpan.Zero ? context.Now + delay : null, slot.Failures, run: run);
+            var delay = slot.GetRetryDelay(service.Spec.Restart);
+            context.CreateTask(service, slot.Tasks, mayStart ? DesiredTaskState.Running : DesiredTaskState.Ready, delay > TimeSpan.Zero ? context.Now + delay : null, slot.Failures, run: run);
             room--;
         }
     }
 
-    private static void Tend(ReconcileContext context, Service service, JobRun run, ServiceTask task, bool mayStart)
+    private static void ReconcileTask(ReconcileContext context, Service service, JobRun run, ServiceTask task, bool mayStart)
     {
         if (task.Revision != run.Revision || (task.NodeId is { } id && context.Tx.State.Find(id) is { Availability: NodeAvailability.Drain }))
             context.Stop(task);
@@ -81,15 +81,15 @@ internal static class JobRunReconciler
             context.SetDesired(task, DesiredTaskState.Shutdown);
         else if (mayStart && task.Desired == DesiredTaskState.Ready)
             context.SetDesired(task, DesiredTaskState.Running);
-        else if (task.WantsNode && RestartDecision.Sooner(task, service.Spec.Restart, context.Now) is { } sooner)
+        else if (task.WantsNode && RestartDecision.FindEarlierRestartTime(task, service.Spec.Restart, context.Now) is { } sooner)
             context.Tx.Put(task with { NotBefore = sooner });
     }
 
-    private static string ReasonOf(ReconcileContext context, ServiceTask final) =>
-        final.RestartCount == 0 ? context.FailureOf(final) : $"{context.FailureOf(final).TrimEnd('.')}, after {final.RestartCount} {(final.RestartCount == 1 ? "retry" : "retries")}.";
+    private static string DescribeFailure(ReconcileContext context, ServiceTask final) =>
+        final.RestartCount == 0 ? context.DescribeFailure(final) : $"{context.DescribeFailure(final).TrimEnd('.')}, after {final.RestartCount} {(final.RestartCount == 1 ? "retry" : "retries")}.";
 
     /// <returns>The deadline if it has passed; otherwise null.</returns>
-    private static TimeSpan? DeadlineOf(ReconcileContext context, Service service, JobRun run)
+    private static TimeSpan? GetExceededDeadline(ReconcileContext context, Service service, JobRun run)
     {
         if (service.Spec.Job?.Deadline is not { } deadline || run.StartedAt + deadline is not { } due)
             return null;

@@ -20,23 +20,23 @@ internal sealed record JobSlot(SlotTasks Tasks)
     /// <summary>How many of its tasks have failed, including those whose records are gone.</summary>
     public int Failures => Last is null ? 0 : Last.RestartCount + (HasFailed(Last) ? 1 : 0);
 
-    public static List<JobSlot> Of(ReconcileContext context, Service service, JobRun run)
+    public static List<JobSlot> ListForRun(ReconcileContext context, Service service, JobRun run)
     {
-        var tasks = context.Tx.State.TasksOf(service.Id).Where(t => t.Run == run.Number).ToList();
+        var tasks = context.Tx.State.GetTasks(service.Id).Where(t => t.Run == run.Number).ToList();
         if (!service.Spec.Mode.IsGlobal)
         {
             var bySlot = tasks.ToLookup(t => t.Slot);
-            return [.. Enumerable.Range(1, run.Wanted > 0 ? run.Wanted : service.WantedReplicas).Select(slot => new JobSlot(SlotTasks.Ordered(slot, null, [.. bySlot[slot]])))];
+            return [.. Enumerable.Range(1, run.Wanted > 0 ? run.Wanted : service.WantedReplicas).Select(slot => new JobSlot(SlotTasks.OrderByAge(slot, null, [.. bySlot[slot]])))];
         }
 
         // A node that is drained or removed meanwhile no longer counts, unless it has completed.
         var byNode = tasks.Where(t => t.NodeId is not null).ToLookup(t => t.NodeId!.Value);
         var nodes = context.NodesFor(service).Union(byNode.Where(of => of.Any(t => t.HasCompleted || !t.IsOver)).Select(of => of.Key)).Order();
-        return [.. nodes.Select(node => new JobSlot(SlotTasks.Ordered(0, node, [.. byNode[node]])))];
+        return [.. nodes.Select(node => new JobSlot(SlotTasks.OrderByAge(0, node, [.. byNode[node]])))];
     }
 
     /// <returns>The task whose failure ends the run; null while the slot may go on.</returns>
-    public ServiceTask? FinalFailure(RestartPolicy policy)
+    public ServiceTask? FindFinalFailure(RestartPolicy policy)
     {
         if (!IsVacant || Last is not { } last || !HasFailed(last))
             return null;
@@ -47,7 +47,7 @@ internal sealed record JobSlot(SlotTasks Tasks)
     }
 
     /// <summary>How long to wait before the next task.</summary>
-    public TimeSpan Delay(RestartPolicy policy) => Last is not null && HasFailed(Last) ? policy.DelayBefore(Failures) : TimeSpan.Zero;
+    public TimeSpan GetRetryDelay(RestartPolicy policy) => Last is not null && HasFailed(Last) ? policy.GetDelay(Failures) : TimeSpan.Zero;
 
     /// <summary>
     /// Whether the end of the task counts against the retries. One that was told to stop, or whose node was lost, is replaced

@@ -25,28 +25,28 @@ internal static class TaskDrainReconciler
         var isChanged = false;
         foreach (var task in slot.Tasks.Where(t => t.IsLive).ToList())
         {
-            var hasChanged = leaving.IsOnDrained(task) ? Leave(context, service, slot, task, minimum, leaving)
+            var hasChanged = leaving.IsOnDrained(task) ? DrainTask(context, service, slot, task, minimum, leaving)
                 : leaving.IsMisplaced(task) ? Relocate(context, service, slot, task, minimum, leaving)
-                : StandDown(context, service, slot, task, leaving);
+                : CancelReplacement(context, service, slot, task, leaving);
             if (!hasChanged)
                 continue;
             isChanged = true;
-            slot = slot.In(context, service.Id);
+            slot = slot.Reload(context, service.Id);
         }
 
         return isChanged;
     }
 
-    private static bool Leave(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    private static bool DrainTask(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
     {
-        var successor = SuccessorOf(slot, task, leaving);
+        var successor = FindSuccessor(slot, task, leaving);
         var hasFailed = slot.Tasks.Any(t => t.HasEnded && t.CreatedAt > task.CreatedAt);
         var mayWait = task.State == TaskState.Running && task.Revision == service.Revision && !hasFailed;
         if (mayWait && successor is not null && IsOnItsWay(service, successor))
             return false;
         if (mayWait && successor is null)
-            context.MakeTask(service, slot, DesiredTaskState.Ready);
-        else if (minimum.Value.LetsStop(task))
+            context.CreateTask(service, slot, DesiredTaskState.Ready);
+        else if (minimum.Value.TryReserveStop(task))
             context.Stop(task);
         else
             return false;
@@ -61,26 +61,26 @@ internal static class TaskDrainReconciler
             return true;
         }
 
-        if (SuccessorOf(slot, task, leaving) is not { } successor)
+        if (FindSuccessor(slot, task, leaving) is not { } successor)
         {
             var retryAt = slot.Tasks.Where(t => t.HasEnded && t.CreatedAt > task.CreatedAt).Max(t => t.EndedAt) + RetryAfter;
             if (retryAt > context.Now)
                 context.Schedule.Schedule(service.Id, retryAt.Value);
-            else if (leaving.MayReplaceIn(slot))
-                return context.MakeTask(service, slot, DesiredTaskState.Ready) is not null;
+            else if (leaving.CanReplace(slot))
+                return context.CreateTask(service, slot, DesiredTaskState.Ready) is not null;
             return false;
         }
 
-        if (!StartFirstPolicy.IsReady(service, successor) || !minimum.Value.LetsStop(task))
+        if (!StartFirstPolicy.IsReady(service, successor) || !minimum.Value.TryReserveStop(task))
             return false;
         context.Stop(task);
-        context.RecordEvent(task, EventType.TaskMoved, $"{task.Name} is being stopped on node {NameOf(context, task)}, because the placement rules of its service no longer allow this node; its replacement is on node {NameOf(context, successor)}.");
+        context.RecordEvent(task, EventType.TaskMoved, $"{task.Name} is being stopped on node {GetNodeName(context, task)}, because the placement rules of its service no longer allow this node; its replacement is on node {GetNodeName(context, successor)}.");
         return true;
     }
 
-    private static string? NameOf(ReconcileContext context, ServiceTask task) => task.NodeId is { } id ? context.Tx.State.Find(id)?.Name : null;
+    private static string? GetNodeName(ReconcileContext context, ServiceTask task) => task.NodeId is { } id ? context.Tx.State.Find(id)?.Name : null;
 
-    private static ServiceTask? SuccessorOf(SlotTasks slot, ServiceTask task, TasksLeavingNode leaving) =>
+    private static ServiceTask? FindSuccessor(SlotTasks slot, ServiceTask task, TasksLeavingNode leaving) =>
         slot.Tasks.FirstOrDefault(t => t.Id != task.Id && t.IsLive && !leaving.Contains(t));
 
     /// <summary>The replacement is not ready yet, and placing it has not failed.</summary>
@@ -88,7 +88,7 @@ internal static class TaskDrainReconciler
         !StartFirstPolicy.IsReady(service, successor) && (successor.NodeId is not null || successor.Observed.Message == TaskStatusMessages.NoNodeYet);
 
     /// <summary>Stops the replacement because it is no longer needed: the node accepts tasks again, or the task need not move.</summary>
-    private static bool StandDown(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
+    private static bool CancelReplacement(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
     {
         var others = task.Desired == DesiredTaskState.Ready ? slot.Tasks.Where(t => t.Id != task.Id)
             : StartFirstPolicy.IsSafe(service) ? slot.Tasks.TakeWhile(t => t.Id != task.Id)

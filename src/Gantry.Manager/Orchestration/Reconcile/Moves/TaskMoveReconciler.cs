@@ -17,7 +17,7 @@ internal static class TaskMoveReconciler
         if (slot.Tasks.LastOrDefault(t => t is { IsLive: true, Move: not null }) is not { Move: { } move } task)
             return false;
         var successor = slot.Tasks.LastOrDefault(t => t.Id != task.Id && t.IsLive);
-        if ((Obstacle(context, service, slot, task, move) ?? ObstacleTo(successor, move)) is { } obstacle)
+        if ((FindBlocker(context, service, slot, task, move) ?? FindReplacementBlocker(successor, move)) is { } obstacle)
         {
             context.Tx.Put(task with { Move = null });
             context.RecordEvent(task, EventType.TaskStays, $"{task.Name} cannot be moved: {obstacle}.");
@@ -26,18 +26,18 @@ internal static class TaskMoveReconciler
 
         if (successor is null)
         {
-            context.MakeTask(service, slot, DesiredTaskState.Ready);
+            context.CreateTask(service, slot, DesiredTaskState.Ready);
             return true;
         }
 
-        if (!StartFirstPolicy.IsReady(service, successor) || !mayStart || !minimum.Value.LetsStop(task))
+        if (!StartFirstPolicy.IsReady(service, successor) || !mayStart || !minimum.Value.TryReserveStop(task))
             return false;
         context.Stop(task);
         context.RecordEvent(task, EventType.TaskMoved, $"{task.Name} stops: its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")} on node {context.Tx.State.Find(move.To)?.Name}.");
         return true;
     }
 
-    private static string? Obstacle(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, TaskMove move)
+    private static string? FindBlocker(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, TaskMove move)
     {
         if (context.Tx.State.Find(move.To) is not { } target)
             return "the target node was removed";
@@ -53,7 +53,7 @@ internal static class TaskMoveReconciler
     }
 
     // The replacement is placed in the round that created it, or in the next one.
-    private static string? ObstacleTo(ServiceTask? successor, TaskMove move) => successor switch
+    private static string? FindReplacementBlocker(ServiceTask? successor, TaskMove move) => successor switch
     {
         null => null,
         { NodeId: null } => successor.Observed.Message == TaskStatusMessages.NoNodeYet ? null : "no other node has room for it any more",

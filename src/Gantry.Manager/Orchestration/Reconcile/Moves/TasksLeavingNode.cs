@@ -12,7 +12,7 @@ internal sealed class TasksLeavingNode(ReconcileContext context, Service service
     // Nodes and other services do not change while one service is reconciled, and a new snapshot after each change is
     // expensive.
     private readonly Snapshot _state = context.Tx.State;
-    private readonly HashSet<TaskAddress> _fixedForOthers = [.. ExclusiveResourceHandover.AddressesOfOthers(context.Tx.State, service)];
+    private readonly HashSet<TaskAddress> _fixedForOthers = [.. ExclusiveResourceHandover.FindAddressesReservedForOthers(context.Tx.State, service)];
     private readonly Lazy<IReadOnlySet<TaskId>> _misplaced = new(() => context.MisplacedOf(service));
 
     public bool Contains(ServiceTask task) => IsOnDrained(task) || IsMisplaced(task);
@@ -26,8 +26,8 @@ internal sealed class TasksLeavingNode(ReconcileContext context, Service service
     public bool IsMisplaced(ServiceTask task) => _misplaced.Value.Contains(task.Id);
 
     /// <summary>Moving misplaced tasks is not urgent, so it is limited to the parallelism of an update.</summary>
-    public bool MayReplaceIn(SlotTasks slot) => context.Tx.State.TasksOf(service.Id)
+    public bool CanReplace(SlotTasks slot) => context.Tx.State.GetTasks(service.Id)
         .Where(t => t.IsLive && t.Slot != slot.Slot)
         .GroupBy(t => t.Slot)
-        .Count(others => others.Any(IsMisplaced) && !others.All(IsMisplaced)) < DisruptionBudget.MostOut(service);
+        .Count(others => others.Any(IsMisplaced) && !others.All(IsMisplaced)) < DisruptionBudget.GetMaxUnavailable(service);
 }

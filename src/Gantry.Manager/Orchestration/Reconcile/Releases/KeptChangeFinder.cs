@@ -14,9 +14,9 @@ internal static class KeptChangeFinder
     public static Dictionary<string, string> FindUnsafeToUndo(
         Snapshot state, string stack, StackRelease release, ReleaseFailure failure)
     {
-        var awaited = OneTimeJobs.FindAwaited(state.ServicesOf(stack).Select(s => s.FileSpec));
+        var awaited = OneTimeJobs.FindAwaited(state.GetServices(stack).Select(s => s.FileSpec));
         var kept = new Dictionary<string, string>();
-        var others = state.ServicesOf(stack).Where(s => s.Name != failure.Service);
+        var others = state.GetServices(stack).Where(s => s.Name != failure.Service);
         foreach (var service in others.Where(s => !s.Spec.Mode.IsJob && !awaited.Contains(s.Name)))
         {
             if (release.Services.GetValueOrDefault(service.Name) is { IsRemoved: false } change
@@ -66,7 +66,7 @@ internal static class KeptChangeFinder
 
     // A task that is still starting counts: a database converts its files before it is healthy. If it never becomes
     // healthy, its own update fails and is rolled back.
-    private static bool HasStarted(Snapshot state, Service service, DateTimeOffset since) => state.TasksOf(service.Id)
+    private static bool HasStarted(Snapshot state, Service service, DateTimeOffset since) => state.GetTasks(service.Id)
         .Where(t => t.Revision == service.Revision)
         .Any(t => (t.HasWorked && t.CreatedAt >= since)
             || (t is { IsLive: true, Desired: DesiredTaskState.Running } && (t.State >= TaskState.Ready || t.RestartCount > 0)));
@@ -88,8 +88,8 @@ internal static class KeptChangeFinder
         }
 
         return (from kind in new[] { SecretKind.Secret, SecretKind.Config }
-                from grant in previous.Container.GrantsOf(kind)
+                from grant in previous.Container.GetGrants(kind)
                 where grant.Driver is null && state.FindSecret(kind, grant.Source, grant.Version) is null
-                select $"its {SecretKindNames.Of(kind)} {grant.Source} is no longer stored").FirstOrDefault();
+                select $"its {SecretKindNames.Format(kind)} {grant.Source} is no longer stored").FirstOrDefault();
     }
 }

@@ -20,8 +20,8 @@ internal static class OneTimeJobSkipper
 
     // After 'stack rollback --run-jobs' has failed, the job has the old revision already.
     private static bool IsOutstanding(Snapshot state, Service service) => service.Spec.Mode.IsJob
-        ? JobRunQueries.Deciding(state, service) is not { State: JobRunState.Running }
-        : !SlotTasks.CurrentTasks(state, service).Any(t => !t.IsStopRequested && (t.HasCompleted || t.State == TaskState.Running));
+        ? JobRunQueries.FindDecidingRun(state, service) is not { State: JobRunState.Running }
+        : !SlotTasks.GetCurrentTasks(state, service).Any(t => !t.IsStopRequested && (t.HasCompleted || t.State == TaskState.Running));
 
     /// <summary>Makes the service's current revision count as done without running it.</summary>
     public static void Skip(ReconcileContext context, Service service)
@@ -37,9 +37,9 @@ internal static class OneTimeJobSkipper
             return;
 
         // A queued run would get the restored revision. One that has started may finish: half a migration is worse.
-        foreach (var queued in tx.State.RunsOf(service.Id).Where(r => r is { HasFinished: false, StartedAt: null }).ToList())
+        foreach (var queued in tx.State.GetRuns(service.Id).Where(r => r is { HasFinished: false, StartedAt: null }).ToList())
             JobReconciler.Finish(context, queued, JobRunState.Cancelled, "The stack was rolled back.");
-        var run = JobRunQueries.Next(tx.State, service, JobTrigger.Rollback, context.Now);
+        var run = JobRunQueries.CreateNextRun(tx.State, service, JobTrigger.Rollback, context.Now);
         JobReconciler.Finish(context, run, JobRunState.Skipped, "A rollback does not run the job again.");
     }
 
@@ -47,7 +47,7 @@ internal static class OneTimeJobSkipper
     {
         if (service.IsSkipped)
             context.Tx.Put(service with { SkippedRevision = null });
-        else if (JobRunQueries.Deciding(context.Tx.State, service) is { Trigger: JobTrigger.Rollback })
+        else if (JobRunQueries.FindDecidingRun(context.Tx.State, service) is { Trigger: JobTrigger.Rollback })
             JobReconciler.Create(context, service, JobTrigger.Deploy);
     }
 }

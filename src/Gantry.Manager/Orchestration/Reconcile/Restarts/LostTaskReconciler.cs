@@ -18,68 +18,68 @@ internal static class LostTaskReconciler
 
     public static void Apply(ReconcileContext context, Service service)
     {
-        foreach (var task in context.Tx.State.TasksOf(service.Id).Where(t => t is { NodeId: not null, HasEnded: false, State: >= TaskState.Assigned } || HasCompletedLate(t)).ToList())
+        foreach (var task in context.Tx.State.GetTasks(service.Id).Where(t => t is { NodeId: not null, HasEnded: false, State: >= TaskState.Assigned } || HasCompletedLate(t)).ToList())
         {
             if (context.Tx.IsFull)
                 return;
             if (task.HasEnded)
-                Credit(context, service, task);
+                AcceptLateCompletion(context, service, task);
             else
                 Evaluate(context, service, task);
         }
     }
 
     /// <summary>Since when a node's engine has been unavailable; null while it is available, or may be again in a moment.</summary>
-    private static DateTimeOffset? LostSince(ReconcileContext context, Node node) => node switch
+    private static DateTimeOffset? GetLostTime(ReconcileContext context, Node node) => node switch
     {
-        { State: NodeState.Down, StateSince: { } since } => Watched(context, since),
+        { State: NodeState.Down, StateSince: { } since } => ClampToObservedTime(context, since),
 
         // The worker is connected but its engine does not respond: after the same timeout, the containers count as lost.
-        { State: NodeState.EngineDown, StateSince: { } since } => Watched(context, since) + context.Tx.State.Settings.Liveness.DownAfter,
+        { State: NodeState.EngineDown, StateSince: { } since } => ClampToObservedTime(context, since) + context.Tx.State.Settings.Liveness.DownAfter,
         _ => null,
     };
 
     // After a weekend without power or a clock change, nobody watched whether the node came back: its timeout restarts.
     // The same applies if the time was stored by a clock that was hours ahead of this one.
-    private static DateTimeOffset Watched(ReconcileContext context, DateTimeOffset since) =>
+    private static DateTimeOffset ClampToObservedTime(ReconcileContext context, DateTimeOffset since) =>
         since < context.WatchedSince || since - context.Now > TimeSpan.FromHours(1) ? context.WatchedSince : since;
 
     private static void Evaluate(ReconcileContext context, Service service, ServiceTask task)
     {
         if (context.Tx.State.Find(task.NodeId!.Value) is not { } node)
-            Orphan(context, LostTaskRetentionReason.Of(context.Tx.State, service) is null ? task with { LostAt = task.LostAt ?? context.Now } : task, "The node of this task was removed from the cluster.");
-        else if (LostSince(context, node) is { } since)
-            Miss(context, service, task, node, since);
+            MarkOrphaned(context, LostTaskRetentionReason.Find(context.Tx.State, service) is null ? task with { LostAt = task.LostAt ?? context.Now } : task, "The node of this task was removed from the cluster.");
+        else if (GetLostTime(context, node) is { } since)
+            HandleMissingTask(context, service, task, node, since);
         else if (node.State == NodeState.Ready && task is { IsLost: true, Desired: <= DesiredTaskState.Running })
-            Return(context, service, task, node);
+            HandleReturnedTask(context, service, task, node);
     }
 
-    private static void Miss(ReconcileContext context, Service service, ServiceTask task, Node node, DateTimeOffset since)
+    private static void HandleMissingTask(ReconcileContext context, Service service, ServiceTask task, Node node, DateTimeOffset since)
     {
-        var tie = LostTaskRetentionReason.Of(context.Tx.State, service);
+        var tie = LostTaskRetentionReason.Find(context.Tx.State, service);
         var due = task switch
         {
-            { IsLost: true, Desired: <= DesiredTaskState.Running, LostAt: { } lost } => Watched(context, lost) + GivenUpAfter,
+            { IsLost: true, Desired: <= DesiredTaskState.Running, LostAt: { } lost } => ClampToObservedTime(context, lost) + GivenUpAfter,
             { Desired: > DesiredTaskState.Running } => since,
             _ => since + (tie is null ? service.Spec.NodeLoss?.ReplaceAfter ?? TimeSpan.Zero : GivenUpAfter),
         };
         if (due > context.Now)
             context.Schedule.Schedule(service.Id, due);
         else if (task.Desired > DesiredTaskState.Running || task.IsLost || tie is not null)
-            Orphan(context, task, $"Node {node.Name} is unreachable.");
+            MarkOrphaned(context, task, $"Node {node.Name} is unreachable.");
         else
-            Lose(context, task, node);
+            MarkLost(context, task, node);
     }
 
-    private static void Lose(ReconcileContext context, ServiceTask task, Node node)
+    private static void MarkLost(ReconcileContext context, ServiceTask task, Node node)
     {
         context.Tx.Put(task with { LostAt = context.Now });
         context.RecordEvent(task, EventType.TaskLost, $"{task.Name} is being replaced: node {node.Name} is unreachable.");
     }
 
-    private static void Return(ReconcileContext context, Service service, ServiceTask task, Node node)
+    private static void HandleReturnedTask(ReconcileContext context, Service service, ServiceTask task, Node node)
     {
-        var others = context.Tx.State.TasksOf(service.Id).Where(t => t.Id != task.Id && t.Slot == task.Slot && t.Run == task.Run).ToList();
+        var others = context.Tx.State.GetTasks(service.Id).Where(t => t.Id != task.Id && t.Slot == task.Slot && t.Run == task.Run).ToList();
         var successors = others.FindAll(t => t.IsLive);
         var isDone = IsJob(service) && others.Exists(t => t.HasCompleted && t.CreatedAt > task.CreatedAt);
         if (isDone || successors.Any(t => t.State >= TaskState.Starting))
@@ -103,9 +103,9 @@ internal static class LostTaskReconciler
     /// A job completed on the lost node: it need not run again. If its replacement has started, that one's result
     /// counts instead, because services that wait for the job must not start beside it.
     /// </summary>
-    private static void Credit(ReconcileContext context, Service service, ServiceTask task)
+    private static void AcceptLateCompletion(ReconcileContext context, Service service, ServiceTask task)
     {
-        var successors = context.Tx.State.TasksOf(service.Id).Where(t => t.Slot == task.Slot && t.Run == task.Run && t.CreatedAt > task.CreatedAt).ToList();
+        var successors = context.Tx.State.GetTasks(service.Id).Where(t => t.Slot == task.Slot && t.Run == task.Run && t.CreatedAt > task.CreatedAt).ToList();
         if (!IsJob(service) || !IsCurrent(service, task) || successors.Any(t => t.State >= TaskState.Starting))
             return;
         context.Tx.Put(task with { LostAt = null });
@@ -121,14 +121,14 @@ internal static class LostTaskReconciler
 
     // The manager sets this state, because no worker can. If the container still exists when the node returns, it
     // belongs to no known task, and the worker removes it.
-    private static void Orphan(ReconcileContext context, ServiceTask task, string reason)
+    private static void MarkOrphaned(ReconcileContext context, ServiceTask task, string reason)
     {
         context.Tx.Put(task with
         {
             Observed = task.Observed with { State = TaskState.Orphaned, At = context.Now, Message = reason, Addresses = [], IsContainerGone = true },
             EndedAt = context.Now,
         });
-        context.RecordEvent(task, EventType.Ended(TaskState.Orphaned), $"{task.Name}: {reason}");
+        context.RecordEvent(task, EventType.FromFinalState(TaskState.Orphaned), $"{task.Name}: {reason}");
     }
 }
 
@@ -137,7 +137,7 @@ internal static class LostTaskReconciler
 internal sealed record LostTaskRetentionReason(string Why)
 {
     /// <returns>Null when the tasks are replaced.</returns>
-    public static LostTaskRetentionReason? Of(Snapshot state, Service service)
+    public static LostTaskRetentionReason? Find(Snapshot state, Service service)
     {
         if (service.Spec.NodeLoss is { Keeps: true })
             return new LostTaskRetentionReason("the compose file disables it (x-gantry.node_loss.replace_after: never)");
@@ -149,6 +149,6 @@ internal sealed record LostTaskRetentionReason(string Why)
     }
 
     // As for a Kubernetes job: "no" means that a failure is final, but others cannot start until one run has completed.
-    private static bool IsAwaited(Snapshot state, Service job) => state.ServicesOf(job.Stack).Any(
+    private static bool IsAwaited(Snapshot state, Service job) => state.GetServices(job.Stack).Any(
         s => !s.IsRemoved && s.Spec.DependsOn.Any(d => d.Service == job.Name && d.Condition == DependencyCondition.CompletedSuccessfully));
 }

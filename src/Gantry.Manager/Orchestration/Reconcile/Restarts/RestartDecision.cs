@@ -34,27 +34,27 @@ internal abstract record RestartDecision
     public sealed record GiveUp(string Reason) : RestartDecision;
 
     /// <summary>When a task of a crash loop will have run long enough to end it. Null: it is not in service.</summary>
-    public static DateTimeOffset? CrashLoopEndsAt(ServiceTask task) => task.IsInService ? task.InServiceSince + ServedWell : null;
+    public static DateTimeOffset? GetCrashLoopEnd(ServiceTask task) => task.IsInService ? task.InServiceSince + ServedWell : null;
 
     /// <returns>The task whose failure is final, if a slot of the service stays without a task of the current revision for that reason; otherwise null.</returns>
-    public static ServiceTask? GivenUp(Snapshot state, Service service, DateTimeOffset now) => SlotTasks.Of(state, service)
-        .Where(slot => slot.Current(service.Revision) is null && slot.Newest is { IsOver: true } newest && newest.Revision == service.Revision
-            && slot.Slot <= service.WantedReplicas && Of(slot, service, now) is GiveUp)
+    public static ServiceTask? FindFinalFailure(Snapshot state, Service service, DateTimeOffset now) => SlotTasks.ListForService(state, service)
+        .Where(slot => slot.FindCurrent(service.Revision) is null && slot.Newest is { IsOver: true } newest && newest.Revision == service.Revision
+            && slot.Slot <= service.WantedReplicas && Decide(slot, service, now) is GiveUp)
         .Select(slot => slot.Newest)
         .FirstOrDefault();
 
     /// <summary>What happens to a slot whose newest task has ended at the service's revision.</summary>
-    public static RestartDecision Of(SlotTasks slot, Service service, DateTimeOffset now)
+    public static RestartDecision Decide(SlotTasks slot, Service service, DateTimeOffset now)
     {
         var newest = slot.Newest ?? throw new ArgumentException("The slot has no task.", nameof(slot));
 
         // A user who changes or deploys a service wants another attempt: failures before that do not count.
         var history = slot.Tasks.Where(t => t.Revision == service.Revision && !t.IsStopRequested && t.CreatedAt >= service.UpdatedAt);
-        var decision = After(newest, service.Spec.Restart, history, now);
+        var decision = DecideAfterExit(newest, service.Spec.Restart, history, now);
         return decision is GiveUp && newest.EndedAt < service.UpdatedAt ? new Restart(null, 0) : decision;
     }
 
-    public static RestartDecision After(ServiceTask ended, RestartPolicy policy, IEnumerable<ServiceTask> history, DateTimeOffset now)
+    public static RestartDecision DecideAfterExit(ServiceTask ended, RestartPolicy policy, IEnumerable<ServiceTask> history, DateTimeOffset now)
     {
         // The task was healthy but asked to stop, by a drain or by scaling down and up again: its slot is simply
         // refilled. So is the slot of a lost node's task, unless it must never run twice: then it was not marked as lost.
@@ -72,28 +72,28 @@ internal abstract record RestartDecision
         if (IsSpent(ended, policy, history, now))
             return new GiveUp($"{ended.Name} was restarted {policy.MaxAttempts} times, the maximum of its restart policy: {ended.Observed.Reason}");
 
-        return Again(ended, policy, now);
+        return ScheduleRestart(ended, policy, now);
     }
 
-    private static Restart Again(ServiceTask ended, RestartPolicy policy, DateTimeOffset now)
+    private static Restart ScheduleRestart(ServiceTask ended, RestartPolicy policy, DateTimeOffset now)
     {
-        var count = RestartsInARow(ended) + 1;
-        var delay = count == 1 && Served(ended) >= ServedAWhile ? policy.Delay : policy.DelayBefore(count);
-        return new Restart(delay == TimeSpan.Zero ? null : Due(ended.EndedAt ?? now, delay, now), count);
+        var count = CountConsecutiveRestarts(ended) + 1;
+        var delay = count == 1 && GetTimeInService(ended) >= ServedAWhile ? policy.Delay : policy.GetDelay(count);
+        return new Restart(delay == TimeSpan.Zero ? null : GetDueTime(ended.EndedAt ?? now, delay, now), count);
     }
 
     /// <returns>
     /// A new time to wait for, if the stored one is too far in the future because the clock was set back; otherwise
     /// null.
     /// </returns>
-    public static DateTimeOffset? Sooner(ServiceTask waiting, RestartPolicy policy, DateTimeOffset now)
+    public static DateTimeOffset? FindEarlierRestartTime(ServiceTask waiting, RestartPolicy policy, DateTimeOffset now)
     {
-        var longest = policy.DelayBefore(waiting.RestartCount);
+        var longest = policy.GetDelay(waiting.RestartCount);
         return waiting.NotBefore > now + longest ? now + longest : null;
     }
 
     // After a clock jump, a slot must not stay empty for longer than the delay.
-    private static DateTimeOffset Due(DateTimeOffset endedAt, TimeSpan delay, DateTimeOffset now)
+    private static DateTimeOffset GetDueTime(DateTimeOffset endedAt, TimeSpan delay, DateTimeOffset now)
     {
         var due = endedAt + delay;
         return due > now + delay ? now + delay : due;
@@ -113,11 +113,11 @@ internal abstract record RestartDecision
             return false;
         return policy.Window > TimeSpan.Zero
             ? history.Count(t => IsInWindow(t, policy, ended.EndedAt ?? now)) >= most
-            : RestartsInARow(ended) >= most;
+            : CountConsecutiveRestarts(ended) >= most;
     }
 
-    private static int RestartsInARow(ServiceTask ended) => Served(ended) >= ServedWell ? 0 : ended.RestartCount;
+    private static int CountConsecutiveRestarts(ServiceTask ended) => GetTimeInService(ended) >= ServedWell ? 0 : ended.RestartCount;
 
-    private static TimeSpan Served(ServiceTask ended) =>
+    private static TimeSpan GetTimeInService(ServiceTask ended) =>
         ended is { InServiceSince: { } since, EndedAt: { } end } ? end - since : TimeSpan.Zero;
 }

@@ -23,7 +23,7 @@ internal static class DeploymentProgressRecorder
 
     public static void Apply(ReconcileContext context, string stack)
     {
-        var deployments = context.Tx.State.DeploymentsOf(stack).ToList();
+        var deployments = context.Tx.State.GetDeployments(stack).ToList();
         var newest = deployments.Count > 0 ? deployments[^1] : null;
         foreach (var deployment in deployments.Where(d => d.State == DeploymentState.Running))
         {
@@ -36,19 +36,19 @@ internal static class DeploymentProgressRecorder
         if (newest is { State: DeploymentState.Succeeded, FinishedAt: { } finishedAt })
             FailLate(context, newest, finishedAt);
 
-        foreach (var old in TooOld(context, stack, deployments).Where(d => d.State != DeploymentState.Running).ToList())
+        foreach (var old in FindExpired(context, stack, deployments).Where(d => d.State != DeploymentState.Running).ToList())
             context.Tx.Remove(old.Id);
     }
 
     /// <summary>An update is watched for a while after its deployment has succeeded: if it is rolled back then, the deployment has failed after all.</summary>
     private static void FailLate(ReconcileContext context, Deployment deployment, DateTimeOffset finishedAt)
     {
-        var undone = context.Tx.State.ServicesOf(deployment.Stack).FirstOrDefault(s => (deployment.Service is null || s.Name == deployment.Service) && s.Rollback is { IsRequested: false, CausedBy: null } rollback && rollback.At >= finishedAt);
+        var undone = context.Tx.State.GetServices(deployment.Stack).FirstOrDefault(s => (deployment.Service is null || s.Name == deployment.Service) && s.Rollback is { IsRequested: false, CausedBy: null } rollback && rollback.At >= finishedAt);
         if (undone is not null)
             Finish(context, deployment with { Services = [.. deployment.Services.Select(s => s.Service == undone.Name ? s with { State = DeploymentState.Failed } : s)] }, DeploymentState.Failed, $"{undone.Rollback!.Reason} {DeploymentRelease.RolledBack}");
     }
 
-    private static IEnumerable<Deployment> TooOld(ReconcileContext context, string stack, List<Deployment> deployments)
+    private static IEnumerable<Deployment> FindExpired(ReconcileContext context, string stack, List<Deployment> deployments)
     {
         var pushedOut = deployments.GroupBy(d => d.Service).SelectMany(g => g.SkipLast(DeploymentsKept));
         return context.Tx.State.FindStack(stack) is null
@@ -66,17 +66,17 @@ internal static class DeploymentProgressRecorder
         if (stack is not null && stack.AppliedRevision < deployment.ToRevision)
             return;
 
-        var services = ServicesOf(state, deployment);
+        var services = GetServices(state, deployment);
         var release = DeploymentRelease.Find(state, deployment);
-        var progress = services.Select(s => DeploymentRelease.Adjust(state, release, s, ProgressOf(context, s, deployment))).ToList();
+        var progress = services.Select(s => DeploymentRelease.Adjust(state, release, s, GetProgress(context, s, deployment))).ToList();
         if (deployment.Kind == DeploymentTrigger.Remove && deployment.Service is null && stack is not null && services.Count == 0)
             return;
         var next = deployment with
         {
             Services = progress,
             AllowedActions = [.. Enum.GetValues<RolloutAction>().Where(action => services.Any(s => context.Tx.Allows(s, action)))],
-            Failures = TaskOutcomeCollector.FailuresOf(state, services, deployment),
-            EngineWarnings = [.. EngineWarningCollector.Of(state, services, deployment)],
+            Failures = TaskOutcomeCollector.CollectFailures(state, services, deployment),
+            EngineWarnings = [.. EngineWarningCollector.Collect(state, services, deployment)],
         };
         if (DeploymentRelease.FindFailure(state, release, next) is { } failure)
             Finish(context, next, DeploymentState.Failed, failure);
@@ -86,24 +86,24 @@ internal static class DeploymentProgressRecorder
             context.Tx.Put(next);
     }
 
-    private static List<Service> ServicesOf(Snapshot state, Deployment deployment) =>
-        [.. state.ServicesOf(deployment.Stack).Where(s => deployment.Service is null ? s.OneOffOf is null : s.Name == deployment.Service)];
+    private static List<Service> GetServices(Snapshot state, Deployment deployment) =>
+        [.. state.GetServices(deployment.Stack).Where(s => deployment.Service is null ? s.OneOffOf is null : s.Name == deployment.Service)];
 
     private static bool HasNews(Deployment before, Deployment after) =>
         !after.Services.SequenceEqual(before.Services) || after.Failures.Count != before.Failures.Count
         || !after.AllowedActions.SequenceEqual(before.AllowedActions) || !after.EngineWarnings.SequenceEqual(before.EngineWarnings);
 
     // The health of a service that is waiting to be stopped does not fail the stop.
-    private static ServiceDeploymentProgress ProgressOf(ReconcileContext context, Service service, Deployment deployment) =>
+    private static ServiceDeploymentProgress GetProgress(ReconcileContext context, Service service, Deployment deployment) =>
         !service.IsRemoved && context.Tx.State.FindStack(service.Stack) is { } stack && (stack.IsRemoved || (stack.IsStopped && !service.IsStopped))
             ? new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted: 0, Done: 0) { Blocked = "waiting for the services that depend on it to stop" }
-            : OwnProgressOf(context, service, deployment);
+            : GetOwnProgress(context, service, deployment);
 
-    private static ServiceDeploymentProgress OwnProgressOf(ReconcileContext context, Service service, Deployment deployment)
+    private static ServiceDeploymentProgress GetOwnProgress(ReconcileContext context, Service service, Deployment deployment)
     {
         if (service.Spec.Mode.IsJob && !service.IsRemoved)
-            return JobProgressOf(context, service);
-        var progress = CurrentOf(context, service, deployment);
+            return GetJobProgress(context, service);
+        var progress = GetCurrentProgress(context, service, deployment);
         if (service.Rollback is not { IsRequested: false } rollback || rollback.At < deployment.CreatedAt)
             return progress;
         if (progress.State == DeploymentState.Running)
@@ -114,24 +114,24 @@ internal static class DeploymentProgressRecorder
         return progress with { State = DeploymentState.Failed, Blocked = $"{rollback.Reason} {end}" };
     }
 
-    private static ServiceDeploymentProgress JobProgressOf(ReconcileContext context, Service service)
+    private static ServiceDeploymentProgress GetJobProgress(ReconcileContext context, Service service)
     {
-        var progress = JobDeploymentProgressCalculator.Of(context, service);
+        var progress = JobDeploymentProgressCalculator.Calculate(context, service);
         return progress is { State: DeploymentState.Running, Blocked: null }
-            ? progress with { Blocked = Blocking(context, service, [.. SlotTasks.CurrentTasks(context.Tx.State, service)], lastFailure: null) }
+            ? progress with { Blocked = GetBlockedReason(context, service, [.. SlotTasks.GetCurrentTasks(context.Tx.State, service)], lastFailure: null) }
             : progress;
     }
 
-    private static ServiceDeploymentProgress CurrentOf(ReconcileContext context, Service service, Deployment deployment)
+    private static ServiceDeploymentProgress GetCurrentProgress(ReconcileContext context, Service service, Deployment deployment)
     {
-        var tasks = context.Tx.State.TasksOf(service.Id).ToList();
-        var current = SlotTasks.CurrentTasks(context.Tx.State, service).ToList();
+        var tasks = context.Tx.State.GetTasks(service.Id).ToList();
+        var current = SlotTasks.GetCurrentTasks(context.Tx.State, service).ToList();
         var misplaced = context.MisplacedOf(service);
 
         // A lost task may still be running, but nobody can stop it until its node returns: the deployment does not wait for that.
         var leaving = tasks.Count(t => !t.IsOver && (IsLeaving(service, t) || misplaced.Contains(t.Id)));
         var failures = DeploymentFailures.Find(context, service, deployment, current);
-        var progress = new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted(context, service), Done(context, service, current, failures))
+        var progress = new ServiceDeploymentProgress(service.Name, DeploymentState.Running, CountDesired(context, service), CountDone(context, service, current, failures))
         {
             Old = tasks.Count(t => t.Revision != service.Revision && !t.IsOver),
             Failures = failures.Count,
@@ -140,11 +140,11 @@ internal static class DeploymentProgressRecorder
             return progress with { Blocked = leaving > 0 ? $"stopping {leaving} {(leaving == 1 ? "task" : "tasks")}" : null };
         if (HasHaltFailed(service))
             return progress with { State = DeploymentState.Failed, Blocked = service.HaltReason };
-        if (RolloutProgressLimit.Waiting(service) is { } stage)
+        if (RolloutProgressLimit.GetWaitReason(service) is { } stage)
             return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
         return progress.Done >= progress.Wanted && leaving == 0 && IsThrough(context, service)
             ? progress with { State = DeploymentState.Succeeded }
-            : Pending(context, service, current, misplaced, progress, failures);
+            : GetPendingProgress(context, service, current, misplaced, progress, failures);
     }
 
     // A service that is stopped or scaled to zero has nothing left to update.
@@ -154,9 +154,9 @@ internal static class DeploymentProgressRecorder
     private static bool IsThrough(ReconcileContext context, Service service) =>
         HasItsPorts(context, service) && (service.WantedReplicas == 0 || !RolloutProgressLimit.HasStepsLeft(service, service.Rollout));
 
-    private static ServiceDeploymentProgress Pending(
+    private static ServiceDeploymentProgress GetPendingProgress(
         ReconcileContext context, Service service, List<ServiceTask> current, IReadOnlySet<TaskId> misplaced, ServiceDeploymentProgress progress, DeploymentFailures failures) =>
-        Stranded(context, service, current.Where(t => misplaced.Contains(t.Id))) is { } stranded
+        DescribeStrandedTask(context, service, current.Where(t => misplaced.Contains(t.Id))) is { } stranded
             ? progress with { State = DeploymentState.Failed, Blocked = stranded }
             : GetUnfinishedProgress(context, service, current, progress, failures);
 
@@ -167,8 +167,8 @@ internal static class DeploymentProgressRecorder
     /// <returns>
     /// Why a task stays where its service may no longer run, for display; null when each can still move.
     /// </returns>
-    private static string? Stranded(ReconcileContext context, Service service, IEnumerable<ServiceTask> misplaced) => misplaced
-        .Select(task => (Task: task, Next: context.Tx.State.TasksOf(service.Id).LastOrDefault(t => t.Slot == task.Slot && t.CreatedAt > task.CreatedAt)))
+    private static string? DescribeStrandedTask(ReconcileContext context, Service service, IEnumerable<ServiceTask> misplaced) => misplaced
+        .Select(task => (Task: task, Next: context.Tx.State.GetTasks(service.Id).LastOrDefault(t => t.Slot == task.Slot && t.CreatedAt > task.CreatedAt)))
         .Where(pair => pair.Next is { HasEnded: true, IsStopRequested: false } or { IsLive: true, NodeId: null } && pair.Next.Observed.Message != TaskStatusMessages.NoNodeYet)
         .Select(pair => $"{pair.Task.Name} is still running on node {context.Tx.State.Find(pair.Task.NodeId!.Value)?.Name}, which its placement rules no longer allow, and cannot be moved: {pair.Next!.Observed.Reason}")
         .FirstOrDefault();
@@ -178,17 +178,17 @@ internal static class DeploymentProgressRecorder
     {
         var lastFailure = current.Where(t => t.HasFailed).MaxBy(t => t.CreatedAt);
         if (failures.ExceedsLimit(current))
-            return progress with { State = DeploymentState.Failed, Blocked = lastFailure is null ? null : context.FailureOf(lastFailure) };
-        return RestartDecision.GivenUp(context.Tx.State, service, context.Now) is { } final
-            ? progress with { State = DeploymentState.Failed, Blocked = context.FailureOf(final) }
-            : progress with { Blocked = Blocking(context, service, current, lastFailure) };
+            return progress with { State = DeploymentState.Failed, Blocked = lastFailure is null ? null : context.DescribeFailure(lastFailure) };
+        return RestartDecision.FindFinalFailure(context.Tx.State, service, context.Now) is { } final
+            ? progress with { State = DeploymentState.Failed, Blocked = context.DescribeFailure(final) }
+            : progress with { Blocked = GetBlockedReason(context, service, current, lastFailure) };
     }
 
     // A worker receives a new port once it is stored, and reports within a moment if another process holds it. Starting
     // new tasks takes longer than that; if only the ports changed, this wait is needed.
     private static bool HasItsPorts(ReconcileContext context, Service service)
     {
-        if (service.Spec.Ports.Count == 0 || service.WantedReplicas == 0 || context.Tx.State.TasksOf(service.Id).Where(t => t.IsInService).All(t => t.Observed.IsPublished))
+        if (service.Spec.Ports.Count == 0 || service.WantedReplicas == 0 || context.Tx.State.GetTasks(service.Id).Where(t => t.IsInService).All(t => t.Observed.IsPublished))
             return true;
         var heardAt = service.UpdatedAt + TaskStabilityCheck.StableFor;
         if (heardAt > context.Now)
@@ -197,16 +197,16 @@ internal static class DeploymentProgressRecorder
             return false;
         }
 
-        return ConflictingPortDetector.ReasonOf(context.Tx.State, service) is null;
+        return ConflictingPortDetector.DescribeConflict(context.Tx.State, service) is null;
     }
 
-    private static int Done(ReconcileContext context, Service service, List<ServiceTask> current, DeploymentFailures failures) =>
+    private static int CountDone(ReconcileContext context, Service service, List<ServiceTask> current, DeploymentFailures failures) =>
         current.Where(t => IsDone(context, service, t, failures)).Select(t => (t.Slot, t.Slot == 0 ? t.NodeId : null)).Distinct().Count();
 
-    private static int Wanted(ReconcileContext context, Service service) =>
-        service.Spec.Mode == ServiceMode.Global ? WantedNodes(context, service) : service.WantedReplicas;
+    private static int CountDesired(ReconcileContext context, Service service) =>
+        service.Spec.Mode == ServiceMode.Global ? CountDesiredNodes(context, service) : service.WantedReplicas;
 
-    private static int WantedNodes(ReconcileContext context, Service service)
+    private static int CountDesiredNodes(ReconcileContext context, Service service)
     {
         if (service.IsStopped || service.IsRemoved)
             return 0;
@@ -222,7 +222,7 @@ internal static class DeploymentProgressRecorder
             return task is { HasCompleted: true, IsStopRequested: false } && service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
 
         // An explicit monitor period applies to every task, including healthy ones.
-        var doneAt = service.UpdatePolicy.Monitor is { } monitor && task.IsInService ? task.InServiceSince + monitor : task.StableAt(failures.GetProofTime(task));
+        var doneAt = service.UpdatePolicy.Monitor is { } monitor && task.IsInService ? task.InServiceSince + monitor : task.GetStableTime(failures.GetProofTime(task));
         if (failures.IsCrashLoop(task) || doneAt is not { } stableAt)
             return false;
         if (stableAt <= context.Now)
@@ -231,16 +231,16 @@ internal static class DeploymentProgressRecorder
         return false;
     }
 
-    private static string? Blocking(ReconcileContext context, Service service, List<ServiceTask> current, ServiceTask? lastFailure)
+    private static string? GetBlockedReason(ReconcileContext context, Service service, List<ServiceTask> current, ServiceTask? lastFailure)
     {
-        if ((ServiceStartPrerequisiteCheck.Waiting(context.Tx.State, service) ?? context.MissingNodeOf(service)) is { } waiting)
+        if ((ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) ?? context.MissingNodeOf(service)) is { } waiting)
             return waiting;
         var stuck = current.FirstOrDefault(t => t is { IsLive: true, State: TaskState.Pending } && t.NotBefore is null);
         if (stuck is { Observed.Message: { Length: > 0 } message } && message != TaskStatusMessages.NoNodeYet)
             return $"{stuck.Name}: {message}";
         return lastFailure is not null && !current.Any(t => t.IsInService && t.Slot == lastFailure.Slot)
-            ? context.FailureOf(lastFailure)
-            : CheckSays(current) ?? TaskStartupStatusFormatter.ReasonOf(context, service, current) ?? ConflictingPortDetector.ReasonOf(context.Tx.State, service);
+            ? context.DescribeFailure(lastFailure)
+            : CheckSays(current) ?? TaskStartupStatusFormatter.Format(context, service, current) ?? ConflictingPortDetector.DescribeConflict(context.Tx.State, service);
     }
 
     // The engine only reports a task as unhealthy after several failures, which can take minutes: the check's output is
@@ -256,9 +256,9 @@ internal static class DeploymentProgressRecorder
         var kept = state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];
         reason = DeploymentRelease.AppendKeptChanges(reason, kept);
         var finished = deployment with { State = state, Reason = reason, FinishedAt = context.Now, AllowedActions = [], KeptChanges = kept };
-        context.Tx.Put(TaskOutcomeCollector.WithOutcomes(context.Tx.State, ServicesOf(context.Tx.State, deployment), finished));
+        context.Tx.Put(TaskOutcomeCollector.WithOutcomes(context.Tx.State, GetServices(context.Tx.State, deployment), finished));
         var word = state.ToString().ToLowerInvariant();
-        context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.Ended(state), $"Deployment {deployment.Id.Value.Shown} of {deployment.Stack} {word}{(reason is null ? "." : $": {reason}")}")
+        context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.FromFinalState(state), $"Deployment {deployment.Id.Value.Shown} of {deployment.Stack} {word}{(reason is null ? "." : $": {reason}")}")
         {
             Stack = deployment.Stack,
             Service = deployment.Service,

@@ -30,7 +30,7 @@ internal static class DeploymentRelease
         if (release?.AlreadyFailing.Contains(service.Name) != true || progress.State == DeploymentState.Succeeded)
             return progress;
 
-        var tasks = state.TasksOf(service.Id).ToList();
+        var tasks = state.GetTasks(service.Id).ToList();
         if (progress.State == DeploymentState.Running && !tasks.Exists(t => t is { IsLive: true, IsCrashLooping: true }))
             return progress;
         var note = tasks.Count(t => t.IsInService) >= progress.Wanted ? null
@@ -47,7 +47,7 @@ internal static class DeploymentRelease
             return deployment.Services.FirstOrDefault(p => p.State == DeploymentState.Failed) is { } failed ? failed.Blocked ?? $"{failed.Service} failed." : null;
         if (release.Services.Values.Any(change => change.IsToBeUndone) || deployment.Services.Any(p => IsGoingBack(release, p)))
             return null;
-        return state.ServicesOf(deployment.Stack).FirstOrDefault(s => s is { IsRollingBack: true, IsHalted: true }) is { } halted
+        return state.GetServices(deployment.Stack).FirstOrDefault(s => s is { IsRollingBack: true, IsHalted: true }) is { } halted
             ? $"{failure.Reason} The rollback failed, too: {halted.HaltReason}"
             : deployment.Services.FirstOrDefault(p => p.Service == failure.Service)?.Blocked ?? $"{failure.Reason} {RolledBack}";
     }

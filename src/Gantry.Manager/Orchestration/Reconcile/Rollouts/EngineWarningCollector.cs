@@ -12,19 +12,19 @@ internal static class EngineWarningCollector
 {
     private const int MostNamed = 3;
 
-    public static IReadOnlyList<string> Of(Snapshot state, IEnumerable<Service> services, Deployment deployment) =>
+    public static IReadOnlyList<string> Collect(Snapshot state, IEnumerable<Service> services, Deployment deployment) =>
     [
         .. from service in services
-           from said in state.TasksOf(service.Id)
+           from said in state.GetTasks(service.Id)
                .Where(t => t.Revision == service.Revision && t.CreatedAt >= deployment.CreatedAt)
                .SelectMany(t => t.Observed.EngineWarnings.Select(words => (Words: words, Node: t.NodeId is { } id ? state.Find(id)?.Name ?? $"{id}" : "")))
                .Distinct()
                .GroupBy(w => w.Words, w => w.Node)
                .OrderBy(g => g.Key, StringComparer.Ordinal)
-           select $"Service '{service.Name}': warning from the engine of {Named(said)}: {said.Key}",
+           select $"Service '{service.Name}': warning from the engine of {FormatNodeNames(said)}: {said.Key}",
     ];
 
-    private static string Named(IEnumerable<string> nodes)
+    private static string FormatNodeNames(IEnumerable<string> nodes)
     {
         var sorted = nodes.Order(StringComparer.Ordinal).ToList();
         return string.Join(", ", sorted.Take(MostNamed)) + (sorted.Count > MostNamed ? ", …" : "");

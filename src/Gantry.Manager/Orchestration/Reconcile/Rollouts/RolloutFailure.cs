@@ -18,17 +18,17 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         var policy = service.UpdatePolicy;
         if (service.FailureAction == UpdateFailureAction.Continue)
             return null;
-        if (FailedJobOf(context, service) is { } job && slots.SelectMany(s => s.Tasks).LastOrDefault(t => t.IsLive) is { } waiting)
+        if (DescribeFailedJob(context, service) is { } job && slots.SelectMany(s => s.Tasks).LastOrDefault(t => t.IsLive) is { } waiting)
             return new RolloutFailure(waiting, job);
         var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
-        var failed = slots.Select(s => FailureIn(service, s, judge)).OfType<ServiceTask>().ToList();
-        return failed.Count > policy.MaxFailureRatio * slots.Count ? new RolloutFailure(failed[0], context.FailureOf(failed[0])) : Stuck(context, service, slots, rollout);
+        var failed = slots.Select(s => FindFailedTask(service, s, judge)).OfType<ServiceTask>().ToList();
+        return failed.Count > policy.MaxFailureRatio * slots.Count ? new RolloutFailure(failed[0], context.DescribeFailure(failed[0])) : DetectStall(context, service, slots, rollout);
     }
 
     /// <returns>
     /// Why a job that must complete before the new version starts never will, for display; null if it may.
     /// </returns>
-    private static string? FailedJobOf(ReconcileContext context, Service service)
+    private static string? DescribeFailedJob(ReconcileContext context, Service service)
     {
         var state = context.Tx.State;
         return (from dependency in service.StartDependencies
@@ -40,13 +40,13 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
                 select $"{job.Name} failed: {run.Reason}").FirstOrDefault();
     }
 
-    public static bool HasFailed(Service service, SlotTasks slot, StartupFailureJudge judge) => FailureIn(service, slot, judge) is not null;
+    public static bool HasFailed(Service service, SlotTasks slot, StartupFailureJudge judge) => FindFailedTask(service, slot, judge) is not null;
 
     public static void Handle(ReconcileContext context, Service service, RolloutFailure failure)
     {
         // A new task that never started must not wait for ever beside the old one that keeps running.
         StopAll(context, service, t => t.Desired == DesiredTaskState.Ready);
-        if (service.FailureAction == UpdateFailureAction.Rollback && !service.IsRollingBack && context.Tx.LastWorking(service) is { } earlier)
+        if (service.FailureAction == UpdateFailureAction.Rollback && !service.IsRollingBack && context.Tx.FindLastWorkingRevision(service) is { } earlier)
         {
             // The restored placement rules might find them a node.
             StopAll(context, service, t => t.NodeId is null);
@@ -61,12 +61,12 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
 
     private static void StopAll(ReconcileContext context, Service service, Func<ServiceTask, bool> isMeant)
     {
-        foreach (var task in context.Tx.State.TasksOf(service.Id).Where(t => t.IsLive && t.Revision == service.Revision && isMeant(t)).ToList())
+        foreach (var task in context.Tx.State.GetTasks(service.Id).Where(t => t.IsLive && t.Revision == service.Revision && isMeant(t)).ToList())
             context.Stop(task);
     }
 
     // Earlier failures do not count: the revision may have run before, or is being retried.
-    private static ServiceTask? FailureIn(Service service, SlotTasks slot, StartupFailureJudge judge) => slot.Tasks.FirstOrDefault(t =>
+    private static ServiceTask? FindFailedTask(Service service, SlotTasks slot, StartupFailureJudge judge) => slot.Tasks.FirstOrDefault(t =>
         t.Revision == service.Revision && t.CreatedAt >= service.UpdatedAt && (t.HasFailed || HasEndedEarly(service, t)) && !judge.IsExcused(t));
 
     /// <summary>
@@ -78,11 +78,11 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         && !(task.EndedAt - task.InServiceSince >= (service.UpdatePolicy.Monitor ?? RolloutReconciler.WatchedFor));
 
     /// <summary>The update waits for a task that has not gone into service within the progress deadline.</summary>
-    private static RolloutFailure? Stuck(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, Rollout rollout)
+    private static RolloutFailure? DetectStall(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, Rollout rollout)
     {
-        if (context.IsPlan || rollout.ProgressAt is not { } progressAt || slots.Select(s => s.Current(service.Revision)).FirstOrDefault(t => t is { IsInService: false }) is not { } stuck)
+        if (context.IsPlan || rollout.ProgressAt is not { } progressAt || slots.Select(s => s.FindCurrent(service.Revision)).FirstOrDefault(t => t is { IsInService: false }) is not { } stuck)
             return null;
-        var last = slots.Max(s => s.Current(service.Revision)?.InServiceSince);
+        var last = slots.Max(s => s.FindCurrent(service.Revision)?.InServiceSince);
         var since = new[] { progressAt, stuck.CreatedAt, last ?? progressAt }.Max();
         var end = since + service.Release.EffectiveDeadline;
         if (end > context.Now)

@@ -13,14 +13,14 @@ internal static class RolloutProgressLimit
     private const int All = 100;
 
     /// <returns>The slots that may run the new revision by now; none while the update is paused.</returns>
-    public static IReadOnlyList<SlotTasks> SlotsToReplace(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
+    public static IReadOnlyList<SlotTasks> GetSlotsToReplace(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
     {
         if (context.IsPlan)
             return slots;
         if (rollout.IsPaused && !service.IsRollingBack)
             return [];
         if (HasStepsLeft(service, rollout))
-            return Canary(context, service, rollout, slots);
+            return SelectCanarySlots(context, service, rollout, slots);
         if (service.Release.Strategy == ReleaseStrategy.BlueGreen && rollout.StepReachedAt is null)
             SwitchWhenReady(context, service, rollout, slots);
         return slots;
@@ -35,7 +35,7 @@ internal static class RolloutProgressLimit
         Math.Max(1, ((slots * service.Release.Steps[rollout.StepsDone].Percent) + All - 1) / All);
 
     /// <summary>Whether an old task may stop although its replacement works.</summary>
-    public static bool MayStopOld(ReconcileContext context, Service service)
+    public static bool CanStopOld(ReconcileContext context, Service service)
     {
         if (service.Release.Strategy != ReleaseStrategy.BlueGreen || context.IsPlan)
             return true;
@@ -48,7 +48,7 @@ internal static class RolloutProgressLimit
     }
 
     /// <returns>Why the update is waiting; null if it will continue on its own shortly.</returns>
-    public static string? Waiting(Service service) => service.Rollout switch
+    public static string? GetWaitReason(Service service) => service.Rollout switch
     {
         _ when service.WantedReplicas == 0 => null,
         { IsPaused: true } => $"paused; to continue: gantry deployment resume {service.Stack}",
@@ -63,7 +63,7 @@ internal static class RolloutProgressLimit
     public static bool NeedsUser(Service service) => service.Rollout is { } rollout
         && (rollout.IsPaused || (rollout.StepReachedAt is not null && HasStepsLeft(service, rollout) && service.Release.Steps[rollout.StepsDone].Pause is null));
 
-    private static List<SlotTasks> Canary(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
+    private static List<SlotTasks> SelectCanarySlots(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
     {
         var step = service.Release.Steps[rollout.StepsDone];
         var canaries = slots.Take(CountCanaries(service, rollout, slots.Count)).ToList();
@@ -79,7 +79,7 @@ internal static class RolloutProgressLimit
             return canaries;
 
         // The pause is a window in which the canaries must stay in service. If one has not, the step has to be reached again.
-        if (!canaries.All(slot => slot.Current(service.Revision) is { IsInService: true }))
+        if (!canaries.All(slot => slot.FindCurrent(service.Revision) is { IsInService: true }))
             Put(context, service, rollout with { StepReachedAt = null, ProgressAt = context.Now });
         else if (end <= context.Now)
             Put(context, service, rollout with { StepsDone = rollout.StepsDone + 1, StepReachedAt = null, ProgressAt = context.Now });
@@ -92,13 +92,13 @@ internal static class RolloutProgressLimit
     {
         // Without any old task in service, a new one that is ready is better than none.
         var isOnlyNewServing = !slots.Any(slot => slot.Tasks.Any(t => t.IsInService && t.Revision != service.Revision))
-            && slots.Any(slot => slot.Current(service.Revision) is { IsInService: true });
+            && slots.Any(slot => slot.FindCurrent(service.Revision) is { IsInService: true });
         if (isOnlyNewServing || slots.All(slot => IsReplaced(context, service, slot)))
             Put(context, service, rollout with { StepReachedAt = context.Now });
     }
 
     private static bool IsReplaced(ReconcileContext context, Service service, SlotTasks slot) =>
-        slot.Current(service.Revision) is { } task && RolloutReconciler.IsStable(context, task, TaskStabilityCheck.StableFor);
+        slot.FindCurrent(service.Revision) is { } task && RolloutReconciler.IsStable(context, task, TaskStabilityCheck.StableFor);
 
     private static void Put(ReconcileContext context, Service service, Rollout rollout)
     {

@@ -39,10 +39,10 @@ internal static class RolloutReconciler
             return;
 
         // All of them at once: the new owner cannot start beside any of them.
-        var holders = slots.Select(s => s.Old(service.Revision)).OfType<ServiceTask>().Where(t => ExclusiveResourceHandover.IsHeldBy(context.Tx.State, service, t)).ToList();
+        var holders = slots.Select(s => s.FindOld(service.Revision)).OfType<ServiceTask>().Where(t => ExclusiveResourceHandover.IsHeldBy(context.Tx.State, service, t)).ToList();
         if (holders.Count > 0)
             holders.ForEach(context.Stop);
-        else if (RolloutProgressLimit.SlotsToReplace(context, service, rollout, slots) is { Count: > 0 } next)
+        else if (RolloutProgressLimit.GetSlotsToReplace(context, service, rollout, slots) is { Count: > 0 } next)
             Advance(context, service, next, mayStart);
     }
 
@@ -51,8 +51,8 @@ internal static class RolloutReconciler
     {
         if (service.Rollout?.ToRevision == service.Revision)
             return service.Rollout;
-        return slots.Select(s => s.Old(service.Revision)).FirstOrDefault(t => t is not null) is { } old
-            ? new Rollout(FromOf(context, service, slots, old), service.Revision, context.Now) { IsRollback = service.IsRollingBack }
+        return slots.Select(s => s.FindOld(service.Revision)).FirstOrDefault(t => t is not null) is { } old
+            ? new Rollout(GetSourceRevision(context, service, slots, old), service.Revision, context.Now) { IsRollback = service.IsRollingBack }
             : null;
     }
 
@@ -77,7 +77,7 @@ internal static class RolloutReconciler
     private static Service Follow(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
     {
         // Neither the wait for another service nor a pause counts as a lack of progress.
-        var rollout = RolloutOf(context, service, slots) is { } now ? now with { ProgressAt = mayStart && !now.IsPaused ? now.ProgressAt ?? context.Now : null } : null;
+        var rollout = ResolveRollout(context, service, slots) is { } now ? now with { ProgressAt = mayStart && !now.IsPaused ? now.ProgressAt ?? context.Now : null } : null;
 
         // After 'stack rollback' the service is what the stack's revision says, as after a deploy.
         var rollback = rollout is null && service.Rollback is { IsRequested: true, IsOfStack: true } ? null : service.Rollback;
@@ -88,21 +88,21 @@ internal static class RolloutReconciler
         return service;
     }
 
-    private static Rollout? RolloutOf(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
+    private static Rollout? ResolveRollout(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
     {
         if (FindOrBegin(context, service, slots) is not { } rollout || service.IsRemoved)
             return null;
 
         // Stopping the stack or scaling to 0 must neither promote a canary nor resume a paused update.
         var waitsForUser = RolloutProgressLimit.HasStepsLeft(service, rollout) || (rollout.IsPaused && slots.Count == 0);
-        return waitsForUser || slots.Any(s => s.Old(service.Revision) is not null) || !slots.All(slot => IsProven(context, service, slot))
+        return waitsForUser || slots.Any(s => s.FindOld(service.Revision) is not null) || !slots.All(slot => IsProven(context, service, slot))
             ? rollout
             : null;
     }
 
     // A deploy during an update: the version from before both is the one that has proved itself, as long as it runs. After the switch
     // of a blue-green release that is the new one: the old tasks only run on for a while.
-    private static int FromOf(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, ServiceTask old)
+    private static int GetSourceRevision(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, ServiceTask old)
     {
         if (service.Rollout is not { } earlier)
             return old.Revision;
@@ -112,18 +112,18 @@ internal static class RolloutReconciler
     }
 
     private static bool IsProven(ReconcileContext context, Service service, SlotTasks slot) =>
-        slot.Current(service.Revision) is { } task ? HasServed(context, task, service.UpdatePolicy.Monitor ?? WatchedFor) : slot.Newest is null or { IsOver: true };
+        slot.FindCurrent(service.Revision) is { } task ? HasServed(context, task, service.UpdatePolicy.Monitor ?? WatchedFor) : slot.Newest is null or { IsOver: true };
 
     private static void Advance(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
     {
-        var most = service.Release.Strategy == ReleaseStrategy.BlueGreen ? int.MaxValue : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.MostOut(service));
+        var most = service.Release.Strategy == ReleaseStrategy.BlueGreen ? int.MaxValue : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.GetMaxUnavailable(service));
         var (underWay, mayBegin) = (0, IsDelayOver(context, service, slots));
-        var trusted = TrustedSlots(context, service, slots, most);
+        var trusted = CountTrustedSlots(context, service, slots, most);
         var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
         foreach (var (index, slot) in slots.Index().TakeWhile(_ => underWay < most && !context.Tx.IsFull))
         {
-            var (next, isTrusted) = (slot.Current(service.Revision), index < trusted);
-            if (slot.Old(service.Revision) is { } old)
+            var (next, isTrusted) = (slot.FindCurrent(service.Revision), index < trusted);
+            if (slot.FindOld(service.Revision) is { } old)
             {
                 if ((next is null && !mayBegin) || HasReplaced(context, service, slot, old, next, mayStart, isTrusted) || IsLeftBehind(context, service, slot, next, judge))
                     continue;
@@ -143,7 +143,7 @@ internal static class RolloutReconciler
     /// counts again, or all would stop at once when their common trouble is over.
     /// </summary>
     private static bool IsLeftBehind(ReconcileContext context, Service service, SlotTasks slot, ServiceTask? next, StartupFailureJudge judge) =>
-        RolloutFailure.HasFailed(service, slot, judge) && (next is null or { State: < TaskState.Ready } || StartFirstPolicy.StartsFirst(context.Tx.State, service, next));
+        RolloutFailure.HasFailed(service, slot, judge) && (next is null or { State: < TaskState.Ready } || StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
 
     /// <returns>True if the new task serves already, so that the next slot need not wait for this one.</returns>
     private static bool HasReplaced(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old, ServiceTask? next, bool mayStart, bool isTrusted)
@@ -154,7 +154,7 @@ internal static class RolloutReconciler
             return false;
         }
 
-        var mayStop = MayStop(context, service, next, mayStart);
+        var mayStop = CanStop(context, service, next, mayStart);
 
         // An old task that has not started is not needed, unless the new one cannot serve in its place yet.
         if (mayStop || (old.State < TaskState.Running && mayStart && !IsServedByOld(service, old)))
@@ -163,37 +163,37 @@ internal static class RolloutReconciler
     }
 
     private static bool IsServedByOld(Service service, ServiceTask old) =>
-        service.ServingRevision == old.Revision && StartFirstPolicy.StartsFirst(service);
+        service.ServingRevision == old.Revision && StartFirstPolicy.ShouldStartFirst(service);
 
     /// <returns>
     /// How many of the first slots need not run for some time before the next ones follow: all, once a task of the new version has;
     /// until then as many as keep the update within <see cref="UnprovenOneIn"/>.
     /// </returns>
-    private static int TrustedSlots(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, int atATime) =>
-        slots.Any(s => s.Current(service.Revision)?.StableAt(TaskStabilityCheck.StableFor) <= context.Now) ? slots.Count : (slots.Count / UnprovenOneIn) - atATime;
+    private static int CountTrustedSlots(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, int atATime) =>
+        slots.Any(s => s.FindCurrent(service.Revision)?.GetStableTime(TaskStabilityCheck.StableFor) <= context.Now) ? slots.Count : (slots.Count / UnprovenOneIn) - atATime;
 
     /// <summary>Whether the next slot need not wait for this new task. Trust counts only where the old one has stopped already.</summary>
     private static bool IsSettled(ReconcileContext context, Service service, ServiceTask next, bool isTrusted) =>
-        IsStable(context, next, TaskStabilityCheck.StableFor) || (isTrusted && next.IsInService && !StartFirstPolicy.StartsFirst(context.Tx.State, service, next));
+        IsStable(context, next, TaskStabilityCheck.StableFor) || (isTrusted && next.IsInService && !StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
 
     // A new task that ended beside the old one is followed by another as any task: after its back-off, and as often as the file allows.
     private static void Begin(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old)
     {
         if (slot.Newest is not { IsStopRequested: false } last || last.Revision != service.Revision || last.CreatedAt < service.UpdatedAt)
-            context.MakeTask(service, slot, DesiredTaskState.Ready);
+            context.CreateTask(service, slot, DesiredTaskState.Ready);
         else if (!last.IsOver)
             return;
-        else if (RestartDecision.Of(slot, service, context.Now) is var next && next is RestartDecision.Restart again)
-            context.MakeTask(service, slot, DesiredTaskState.Ready, again.NotBefore, again.RestartCount, again.IsCrashLoop);
+        else if (RestartDecision.Decide(slot, service, context.Now) is var next && next is RestartDecision.Restart again)
+            context.CreateTask(service, slot, DesiredTaskState.Ready, again.NotBefore, again.RestartCount, again.IsCrashLoop);
         else if (next is RestartDecision.Completed)
             context.Stop(old);
     }
 
-    private static bool MayStop(ReconcileContext context, Service service, ServiceTask next, bool mayStart)
+    private static bool CanStop(ReconcileContext context, Service service, ServiceTask next, bool mayStart)
     {
-        if (!StartFirstPolicy.StartsFirst(context.Tx.State, service, next))
+        if (!StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next))
             return next.State >= TaskState.Ready && mayStart;
-        return IsStable(context, next, TaskStabilityCheck.StableFor) && IsReachable(context, service, next) && RolloutProgressLimit.MayStopOld(context, service);
+        return IsStable(context, next, TaskStabilityCheck.StableFor) && IsReachable(context, service, next) && RolloutProgressLimit.CanStopOld(context, service);
     }
 
     /// <summary>
@@ -220,7 +220,7 @@ internal static class RolloutReconciler
 
     public static bool IsStable(ReconcileContext context, ServiceTask task, TimeSpan after)
     {
-        if (task.StableAt(after) is not { } stableAt)
+        if (task.GetStableTime(after) is not { } stableAt)
             return false;
         if (stableAt <= context.Now)
             return true;
@@ -233,7 +233,7 @@ internal static class RolloutReconciler
     {
         if (context.IsPlan || service.UpdatePolicy.Delay is var delay && delay == TimeSpan.Zero)
             return true;
-        var last = slots.Select(s => s.Current(service.Revision)).Where(t => t?.CreatedAt >= service.UpdatedAt).Max(t => t?.InServiceSince);
+        var last = slots.Select(s => s.FindCurrent(service.Revision)).Where(t => t?.CreatedAt >= service.UpdatedAt).Max(t => t?.InServiceSince);
         if (last + delay is not { } next || next <= context.Now)
             return true;
         context.Schedule.Schedule(service.Id, next);

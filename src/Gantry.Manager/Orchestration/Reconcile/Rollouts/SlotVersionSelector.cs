@@ -20,8 +20,8 @@ internal sealed class SlotVersionSelector
     {
         (_service, _rollout, _slots, _mayStart) = (service, rollout, slots, mayStart);
         _previousReplicas = previous.FileSpec!.Replicas;
-        Previous = service.AtRevision(previous);
-        MayStartPrevious = ServiceStartPrerequisiteCheck.MayRefill(state, Previous);
+        Previous = service.WithRevision(previous);
+        MayStartPrevious = ServiceStartPrerequisiteCheck.CanRefill(state, Previous);
     }
 
     /// <summary>The service as it was before the update. It is never stored.</summary>
@@ -45,11 +45,11 @@ internal sealed class SlotVersionSelector
     public SlotVersion Select(int index, SlotTasks slot)
     {
         if (_rollout is null || _rollout.IsPaused)
-            return HasTurned(slot) ? SlotVersion.Current : SlotVersion.Previous;
+            return HasSwitchedVersion(slot) ? SlotVersion.Current : SlotVersion.Previous;
         if (IsBeyondCanaries(index))
             return SelectBeyondCanaries(slot);
         if (!_mayStart)
-            return HasTurned(slot) || IsAddedByDeploy(slot) ? SlotVersion.Current : SlotVersion.Previous;
+            return HasSwitchedVersion(slot) || IsAddedByDeploy(slot) ? SlotVersion.Current : SlotVersion.Previous;
         if (_service.ServingRevision == Previous.Revision)
             return SelectBeforeSwitch(slot);
         return IsWaitingForItsTurn(slot, _rollout) ? SlotVersion.Previous : SlotVersion.Current;
@@ -59,7 +59,7 @@ internal sealed class SlotVersionSelector
     private static ServiceRevision? FindPrevious(Transaction tx, Service service, Rollout? rollout)
     {
         if (service.IsHalted)
-            return tx.LastWorking(service);
+            return tx.FindLastWorkingRevision(service);
         return rollout is null || rollout.FromRevision == service.Revision ? null : tx.FindRevision(service.Id, rollout.FromRevision);
     }
 
@@ -74,30 +74,30 @@ internal sealed class SlotVersionSelector
 
     // After scaling down, a canary may be in a slot beyond the step. It goes back, unless that downgrades its data.
     private SlotVersion SelectBeyondCanaries(SlotTasks slot) =>
-        HasTurned(slot) && WritableStorage.FindUpgraded(Previous.Container, _service) is not null
+        HasSwitchedVersion(slot) && WritableStorage.FindUpgraded(Previous.Container, _service) is not null
             ? SlotVersion.Current
-            : slot.Current(_service.Revision) is null ? SlotVersion.Previous : SlotVersion.Returning;
+            : slot.FindCurrent(_service.Revision) is null ? SlotVersion.Previous : SlotVersion.Returning;
 
     private SlotVersion SelectBeforeSwitch(SlotTasks slot) =>
-        IsAddedByDeploy(slot) || HasHandedOver(slot) || !StartFirstPolicy.StartsFirst(_service) ? SlotVersion.Current : SlotVersion.Both;
+        IsAddedByDeploy(slot) || HasHandedOver(slot) || !StartFirstPolicy.ShouldStartFirst(_service) ? SlotVersion.Current : SlotVersion.Both;
 
     private bool IsAddedByDeploy(SlotTasks slot) =>
-        _service.Overrides.Replicas is null && slot.Slot > _previousReplicas && slot.Old(_service.Revision) is null;
+        _service.Overrides.Replicas is null && slot.Slot > _previousReplicas && slot.FindOld(_service.Revision) is null;
 
     /// <summary>Whether the new version is the one that ran last in the slot, or is about to take it over.</summary>
-    private bool HasTurned(SlotTasks slot) => (_mayStart && HasHandedOver(slot)) || slot.Tasks
+    private bool HasSwitchedVersion(SlotTasks slot) => (_mayStart && HasHandedOver(slot)) || slot.Tasks
         .Where(t => t.Desired != DesiredTaskState.Ready && (t.IsLive || t.Observed.StartedAt is not null || t.HasFailed))
         .MaxBy(t => (t.LostAt ?? t.EndedAt ?? DateTimeOffset.MaxValue, t.Revision == _service.Revision))?.Revision == _service.Revision;
 
     /// <summary>Whether the update has stopped the old task to make room for the new one.</summary>
     private bool HasHandedOver(SlotTasks slot) =>
-        slot.Old(_service.Revision) is null && slot.Current(_service.Revision) is not null
+        slot.FindOld(_service.Revision) is null && slot.FindCurrent(_service.Revision) is not null
         && slot.Tasks.LastOrDefault(t => t.Revision != _service.Revision) is { IsStopRequested: true };
 
     // Do not restart a broken version: the update may be the fix.
     private bool IsWaitingForItsTurn(SlotTasks slot, Rollout rollout) =>
         !SidecarReconciler.IsOne(_service) && _service.ServingRevision is null
-        && slot.Current(_service.Revision) is null && slot.Newest is { } last && last.Revision != _service.Revision
+        && slot.FindCurrent(_service.Revision) is null && slot.Newest is { } last && last.Revision != _service.Revision
         && (last.IsLive || (last.HasWorked && !last.IsStopRequested && !(last.EndedAt < rollout.StartedAt)))
         && !slot.Tasks.Any(t => t.Revision == _service.Revision && t.CreatedAt >= rollout.StartedAt);
 }

@@ -41,14 +41,14 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
     private Verdict Decide()
     {
         var state = context.Tx.State;
-        if (RestartDecision.GivenUp(state, service, context.Now) is not null)
+        if (RestartDecision.FindFinalFailure(state, service, context.Now) is not null)
             return new Verdict(IsAnotherStarting: false, LastUpAt: null);
 
-        var all = state.ServicesOf(service.Stack).ToList();
+        var all = state.GetServices(service.Stack).ToList();
         var awaited = OneTimeJobs.FindAwaited(all.Select(s => s.FileSpec));
         var failing = state.FindStack(service.Stack)?.Release?.AlreadyFailing ?? [];
         var others = all.Where(s => s.Id != service.Id && s.UpdatedAt >= since && s is { WantedReplicas: > 0, OneOffOf: null, Spec.Cron: null })
-            .Where(s => !failing.Contains(s.Name) && !IsWaitedFor(state, s))
+            .Where(s => !failing.Contains(s.Name) && !IsAwaitedDependency(state, s))
             .Select(s => (Service: s, UpAt: FindUpTime(state, s, OneTimeJobs.Contains(s.Spec, awaited)))).ToList();
         var lastUpAt = others.Where(other => other.UpAt >= since).Max(other => other.UpAt);
         var deadline = since + service.Release.EffectiveDeadline;
@@ -63,15 +63,15 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
     }
 
     // The service's tasks did not start before this one was up.
-    private bool IsWaitedFor(Snapshot state, Service other) => ReleaseHold.IsHeldBy(state, service, other)
+    private bool IsAwaitedDependency(Snapshot state, Service other) => ReleaseHold.IsHeldBy(state, service, other)
         || service.Spec.DependsOn.Any(d => d.Service == other.Name && d.Condition != DependencyCondition.Started);
 
     /// <returns>When its first task of this deploy went into service, or when the job was done; null until then.</returns>
     private DateTimeOffset? FindUpTime(Snapshot state, Service other, bool isOneTime)
     {
         if (other.Spec.Mode.IsJob)
-            return JobRunQueries.IsDone(state, other) ? JobRunQueries.Deciding(state, other)?.FinishedAt : null;
-        var tasks = state.TasksOf(other.Id).Where(t => t.Revision == other.Revision);
+            return JobRunQueries.IsDone(state, other) ? JobRunQueries.FindDecidingRun(state, other)?.FinishedAt : null;
+        var tasks = state.GetTasks(other.Id).Where(t => t.Revision == other.Revision);
         return isOneTime
             ? tasks.Where(t => t is { HasCompleted: true, IsStopRequested: false }).Max(t => t.EndedAt)
             : tasks.Where(t => t.HasWorked && (!(t.EndedAt < since) || t is { HasCompleted: true, IsStopRequested: false })).Min(t => t.InServiceSince);
@@ -79,18 +79,18 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
 
     private bool IsStarting(Snapshot state, Service other, DateTimeOffset? lastUpAt)
     {
-        if (other.IsHalted || other.Rollout is { IsPaused: true } || ServiceStartPrerequisiteCheck.Waiting(state, other) is not null)
+        if (other.IsHalted || other.Rollout is { IsPaused: true } || ServiceStartPrerequisiteCheck.GetWaitReason(state, other) is not null)
             return false;
         return other.Spec.Mode.IsJob ? JobRunQueries.FindFinalFailure(state, other) is null : CanComeUp(state, other, lastUpAt);
     }
 
     private bool CanComeUp(Snapshot state, Service other, DateTimeOffset? lastUpAt)
     {
-        var tasks = state.TasksOf(other.Id).Where(t => t.Revision == other.Revision && t.CreatedAt >= since).ToList();
+        var tasks = state.GetTasks(other.Id).Where(t => t.Revision == other.Revision && t.CreatedAt >= since).ToList();
         var failures = tasks.Count(t => t.HasFailed && !HasStartedTooEarly(t, lastUpAt));
         return failures < (other.Rollout is null ? FailuresAllowed : 1)
             && !tasks.Exists(t => t.WantsNode && t.Observed.Message != TaskStatusMessages.NoNodeYet)
-            && RestartDecision.GivenUp(state, other, context.Now) is null
+            && RestartDecision.FindFinalFailure(state, other, context.Now) is null
             && (!other.Spec.Mode.IsGlobal || context.NodesFor(other).Count > 0);
     }
 

@@ -14,16 +14,16 @@ internal static class TaskOutcomeCollector
     /// <summary>
     /// Called in each round: a slot is refilled after a failure, and the records of its earlier tasks are removed.
     /// </summary>
-    public static IReadOnlyList<TaskFailure> FailuresOf(Snapshot state, IEnumerable<Service> services, Deployment deployment)
+    public static IReadOnlyList<TaskFailure> CollectFailures(Snapshot state, IEnumerable<Service> services, Deployment deployment)
     {
         if (deployment.Failures.Count >= MostFailures)
             return deployment.Failures;
         var known = deployment.Failures.Select(f => f.TaskId).ToHashSet();
-        var failed = services.SelectMany(s => state.TasksOf(s.Id).Where(t => t.HasFailed || RolloutFailure.HasEndedEarly(s, t)))
+        var failed = services.SelectMany(s => state.GetTasks(s.Id).Where(t => t.HasFailed || RolloutFailure.HasEndedEarly(s, t)))
             .Where(t => t.CreatedAt >= deployment.CreatedAt && !known.Contains(t.Id))
             .OrderBy(t => t.CreatedAt).ThenBy(t => t.Id)
             .Take(MostFailures - known.Count)
-            .Select(t => new TaskFailure(t.Id, t.Name, NodeOf(state, t), PhaseOf(t.Observed), t.Observed.Reason)
+            .Select(t => new TaskFailure(t.Id, t.Name, GetNodeName(state, t), GetFailurePhase(t.Observed), t.Observed.Reason)
             {
                 ExitCode = t.Observed.ExitCode,
                 OomKilled = t.Observed.OomKilled,
@@ -38,20 +38,20 @@ internal static class TaskOutcomeCollector
     /// </summary>
     public static Deployment WithOutcomes(Snapshot state, IReadOnlyList<Service> services, Deployment deployment)
     {
-        var failures = FailuresOf(state, services, deployment);
+        var failures = CollectFailures(state, services, deployment);
         var failed = failures.Select(f => f.TaskId).ToHashSet();
-        var removed = failures.Where(f => state.Find(f.TaskId) is null).Select(f => new TaskOutcome(f.TaskId, f.Task, f.Node, TaskState.Failed.Word(), null));
+        var removed = failures.Where(f => state.Find(f.TaskId) is null).Select(f => new TaskOutcome(f.TaskId, f.Task, f.Node, TaskState.Failed.ToDisplayString(), null));
         var present = services.OrderBy(s => s.Name, StringComparer.Ordinal)
-            .SelectMany(s => state.TasksOf(s.Id).Where(t => t.CreatedAt >= deployment.CreatedAt).OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt))
+            .SelectMany(s => state.GetTasks(s.Id).Where(t => t.CreatedAt >= deployment.CreatedAt).OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt))
             .Select(t => new TaskOutcome(
-                t.Id, t.Name, NodeOf(state, t), failed.Contains(t.Id) ? TaskState.Failed.Word() : t.StateWord,
+                t.Id, t.Name, GetNodeName(state, t), failed.Contains(t.Id) ? TaskState.Failed.ToDisplayString() : t.StateWord,
                 t.InServiceSince - t.CreatedAt is { } took ? Math.Round(took.TotalSeconds, 1) : null));
         return deployment with { Failures = failures, Tasks = [.. removed.Concat(present).Take(Deployment.MostTasks)] };
     }
 
-    private static string? NodeOf(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id)?.Name : null;
+    private static string? GetNodeName(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id)?.Name : null;
 
-    private static TaskFailurePhase PhaseOf(ObservedTaskStatus observed) => observed switch
+    private static TaskFailurePhase GetFailurePhase(ObservedTaskStatus observed) => observed switch
     {
         { FailedItsCheck: true } => TaskFailurePhase.HealthCheck,
         { StartedAt: not null } => TaskFailurePhase.Run,

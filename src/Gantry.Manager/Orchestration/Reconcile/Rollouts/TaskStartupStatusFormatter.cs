@@ -15,7 +15,7 @@ internal static class TaskStartupStatusFormatter
     /// User-facing text. The text is stored whenever it changes, so it stays the same until the task's state does. Null
     /// when no task takes long.
     /// </returns>
-    public static string? ReasonOf(ReconcileContext context, Service service, IEnumerable<ServiceTask> current)
+    public static string? Format(ReconcileContext context, Service service, IEnumerable<ServiceTask> current)
     {
         // A task in state ready that may not start yet is waiting for its predecessor.
         var starting = current.FirstOrDefault(t => t.IsLive && (t.State is TaskState.Assigned or TaskState.Preparing
@@ -29,10 +29,10 @@ internal static class TaskStartupStatusFormatter
             return null;
         }
 
-        return $"{starting.Name}: {Doing(context.Tx.State, service, starting, node)}";
+        return $"{starting.Name}: {DescribeActivity(context.Tx.State, service, starting, node)}";
     }
 
-    private static string Doing(Snapshot state, Service service, ServiceTask task, Node node)
+    private static string DescribeActivity(Snapshot state, Service service, ServiceTask task, Node node)
     {
         if (node.State != NodeState.Ready)
             return $"its node {node.Name} is unreachable";
@@ -40,6 +40,6 @@ internal static class TaskStartupStatusFormatter
         // The progress changes many times a second, and is shown by the task itself.
         if (task.Observed.PullingSince is { } since)
             return $"pulling {state.FindRevision(service.Id, task.Revision)?.Container.Image} on node {node.Name} since {since:HH:mm:ss} UTC";
-        return $"{task.State.Word()} on node {node.Name}{(task.Observed.Message is { Length: > 0 } message ? $": {message}" : "")}";
+        return $"{task.State.ToDisplayString()} on node {node.Name}{(task.Observed.Message is { Length: > 0 } message ? $": {message}" : "")}";
     }
 }

@@ -18,7 +18,7 @@ internal static class DependentServiceRestarter
         // Services that others depend on come first, so that each is restarted once even if several dependencies lead to it.
         var dependent = ids.Select(state.Find).OfType<Service>()
             .Where(s => !s.IsRemoved && s.Spec.DependsOn.Count > 0)
-            .OrderBy(s => Depth(state, s, depths)).ThenBy(s => s.Id).ToList();
+            .OrderBy(s => GetDependencyDepth(state, s, depths)).ThenBy(s => s.Id).ToList();
         foreach (var service in dependent.TakeWhile(_ => !context.Tx.IsFull))
             Follow(context, service);
     }
@@ -63,13 +63,13 @@ internal static class DependentServiceRestarter
     }
 
     // Compose refuses circular dependencies, so this ends.
-    private static int Depth(Snapshot state, Service service, Dictionary<ServiceId, int> depths)
+    private static int GetDependencyDepth(Snapshot state, Service service, Dictionary<ServiceId, int> depths)
     {
         if (depths.TryGetValue(service.Id, out var known))
             return known;
         return depths[service.Id] = service.Spec.DependsOn
             .Where(d => d.Restart)
-            .Select(d => state.FindService(service.Stack, d.Service) is { } other ? 1 + Depth(state, other, depths) : 0)
+            .Select(d => state.FindService(service.Stack, d.Service) is { } other ? 1 + GetDependencyDepth(state, other, depths) : 0)
             .DefaultIfEmpty()
             .Max();
     }

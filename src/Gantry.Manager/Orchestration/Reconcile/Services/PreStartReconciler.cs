@@ -13,10 +13,10 @@ internal static class PreStartReconciler
     public static void Apply(ReconcileContext context, Service service)
     {
         var state = context.Tx.State;
-        var revisions = state.RevisionsOf(service.Id).Where(r => r.Container.PreStart.Any(step => !step.PerReplica)).Select(r => r.Number).ToList();
+        var revisions = state.GetRevisions(service.Id).Where(r => r.Container.PreStart.Any(step => !step.PerReplica)).Select(r => r.Number).ToList();
         if (revisions.Count == 0)
             return;
-        foreach (var tasks in state.TasksOf(service.Id).Where(t => revisions.Contains(t.Revision)).ToLookup(t => (t.Revision, t.Run)))
+        foreach (var tasks in state.GetTasks(service.Id).Where(t => revisions.Contains(t.Revision)).ToLookup(t => (t.Revision, t.Run)))
             Decide(context.Tx, [.. tasks]);
     }
 

@@ -36,8 +36,8 @@ internal static class ServiceReconciler
 
     private static void Reconcile(ReconcileContext context, Service service)
     {
-        var present = SlotTasks.Of(context.Tx.State, service).ToDictionary(s => (s.Slot, s.Node));
-        var wanted = WantedSlots(context, service).Select(key => present.Remove(key, out var known) ? known : new SlotTasks(key.Slot, key.Node, [])).ToList();
+        var present = SlotTasks.ListForService(context.Tx.State, service).ToDictionary(s => (s.Slot, s.Node));
+        var wanted = GetDesiredSlots(context, service).Select(key => present.Remove(key, out var known) ? known : new SlotTasks(key.Slot, key.Node, [])).ToList();
 
         // What is left is surplus. The highest slots go first: scaling 5 -> 3 must leave 1..3, the slots that a user's templates name.
         foreach (var surplus in present.Values.OrderByDescending(s => s.Slot))
@@ -47,7 +47,7 @@ internal static class ServiceReconciler
             StopAll(context, surplus);
         }
 
-        var mayStart = ServiceStartPrerequisiteCheck.Waiting(context.Tx.State, service) is null;
+        var mayStart = ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) is null;
         var minimum = new Lazy<DisruptionBudget>(() => new DisruptionBudget(context.Tx.State, service));
         var leaving = new TasksLeavingNode(context, service);
         var slots = new List<SlotTasks>(wanted.Count);
@@ -60,8 +60,8 @@ internal static class ServiceReconciler
             if (SidecarReconciler.IsOne(service) && !SidecarReconciler.Follow(context, service, known, out slot))
                 continue;
             slots.Add(versions?.Select(index, slot) is { } version and not SlotVersion.Current
-                ? KeepPrevious(context, service, slot, versions, version, minimum, leaving)
-                : Keep(context, service, slot, mayStart, minimum, leaving));
+                ? ReconcilePreviousRevision(context, service, slot, versions, version, minimum, leaving)
+                : ReconcileSlot(context, service, slot, mayStart, minimum, leaving));
         }
 
         RolloutReconciler.Apply(context, service, slots, mayStart);
@@ -71,7 +71,7 @@ internal static class ServiceReconciler
             TaskHistoryPruner.Apply(context, service);
     }
 
-    private static IEnumerable<(int Slot, NodeId? Node)> WantedSlots(ReconcileContext context, Service service)
+    private static IEnumerable<(int Slot, NodeId? Node)> GetDesiredSlots(ReconcileContext context, Service service)
     {
         if (service.Spec.Mode != ServiceMode.Global)
             return Enumerable.Range(1, service.WantedReplicas).Select(n => (n, (NodeId?)null));
@@ -85,19 +85,19 @@ internal static class ServiceReconciler
             context.Stop(task);
     }
 
-    private static SlotTasks Keep(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    private static SlotTasks ReconcileSlot(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
     {
-        if (Tend(context, service, slot, mayStart, leaving))
-            slot = slot.In(context, service.Id);
+        if (ReconcileLiveTasks(context, service, slot, mayStart, leaving))
+            slot = slot.Reload(context, service.Id);
         if (!SidecarReconciler.IsOne(service) && TaskMoveReconciler.Apply(context, service, slot, mayStart, minimum))
-            slot = slot.In(context, service.Id);
+            slot = slot.Reload(context, service.Id);
         if (!SidecarReconciler.IsOne(service) && TaskDrainReconciler.Apply(context, service, slot, minimum, leaving))
-            slot = slot.In(context, service.Id);
+            slot = slot.Reload(context, service.Id);
         return Fill(context, service, slot, mayStart) is { } made ? slot.With(made) : slot;
     }
 
     /// <summary>Keeps a task of the previous version in the slot, by that version's rules.</summary>
-    private static SlotTasks KeepPrevious(
+    private static SlotTasks ReconcilePreviousRevision(
         ReconcileContext context,
         Service service,
         SlotTasks slot,
@@ -106,10 +106,10 @@ internal static class ServiceReconciler
         Lazy<DisruptionBudget> minimum,
         TasksLeavingNode leaving)
     {
-        var isShared = version is SlotVersion.Both or SlotVersion.Returning && StartFirstPolicy.StartsFirst(service);
-        if (slot.Current(service.Revision) is { } next)
+        var isShared = version is SlotVersion.Both or SlotVersion.Returning && StartFirstPolicy.ShouldStartFirst(service);
+        if (slot.FindCurrent(service.Revision) is { } next)
         {
-            if (leaving.IsOnDrained(next) || (version == SlotVersion.Returning && MayReturn(service, slot, next, minimum)))
+            if (leaving.IsOnDrained(next) || (version == SlotVersion.Returning && CanRevertCanary(service, slot, next, minimum)))
                 context.Stop(next);
             else if (!StopIfHarmful(context, next, leaving) && version == SlotVersion.Both)
                 StartIfWaiting(context, service, slot, next, leaving);
@@ -117,21 +117,21 @@ internal static class ServiceReconciler
 
         var isFree = isShared || slot.Tasks.Where(t => t.Revision == service.Revision).All(t => t.IsOver || t.Desired == DesiredTaskState.Ready);
         var previous = slot with { Tasks = [.. slot.Tasks.Where(t => t.Revision != service.Revision)] };
-        Keep(context, versions.Previous, previous, versions.MayStartPrevious && isFree, minimum, leaving);
-        return slot.In(context, service.Id);
+        ReconcileSlot(context, versions.Previous, previous, versions.MayStartPrevious && isFree, minimum, leaving);
+        return slot.Reload(context, service.Id);
     }
 
     /// <summary>Whether a canary that has become surplus may make way for the previous version now.</summary>
-    private static bool MayReturn(Service service, SlotTasks slot, ServiceTask canary, Lazy<DisruptionBudget> minimum) =>
-        StartFirstPolicy.StartsFirst(service) ? slot.Old(service.Revision) is { IsInService: true } : minimum.Value.LetsStop(canary);
+    private static bool CanRevertCanary(Service service, SlotTasks slot, ServiceTask canary, Lazy<DisruptionBudget> minimum) =>
+        StartFirstPolicy.ShouldStartFirst(service) ? slot.FindOld(service.Revision) is { IsInService: true } : minimum.Value.TryReserveStop(canary);
 
     /// <summary>Stops unhealthy tasks, and starts waiting ones that may start.</summary>
-    private static bool Tend(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, TasksLeavingNode leaving)
+    private static bool ReconcileLiveTasks(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, TasksLeavingNode leaving)
     {
         var changed = false;
         foreach (var known in slot.Tasks.Where(t => t.IsLive))
         {
-            var task = Hasten(context, service, known);
+            var task = UpdateRestartBackoff(context, service, known);
             changed |= task != known;
             changed |= StopIfHarmful(context, task, leaving) || (mayStart && StartIfWaiting(context, service, slot, task, leaving));
         }
@@ -152,17 +152,17 @@ internal static class ServiceReconciler
 
     private static bool StartIfWaiting(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
     {
-        var waits = task.Desired == DesiredTaskState.Ready && task.Revision == service.Revision && (!slot.IsHeldBeside(task) || Relieves(context.Tx.State, service, slot, task, leaving));
+        var waits = task.Desired == DesiredTaskState.Ready && task.Revision == service.Revision && (!slot.HasOtherActiveTask(task) || CanStartAsReplacement(context.Tx.State, service, slot, task, leaving));
         if (waits)
             context.SetDesired(task, DesiredTaskState.Running);
         return waits;
     }
 
-    private static ServiceTask Hasten(ReconcileContext context, Service service, ServiceTask task)
+    private static ServiceTask UpdateRestartBackoff(ReconcileContext context, Service service, ServiceTask task)
     {
-        if (task.IsCrashLooping && RestartDecision.CrashLoopEndsAt(task) is { } end)
+        if (task.IsCrashLooping && RestartDecision.GetCrashLoopEnd(task) is { } end)
             return EndCrashLoop(context, task, end);
-        if (!task.WantsNode || RestartDecision.Sooner(task, service.Spec.Restart, context.Now) is not { } sooner)
+        if (!task.WantsNode || RestartDecision.FindEarlierRestartTime(task, service.Spec.Restart, context.Now) is not { } sooner)
             return task;
         var next = task with { NotBefore = sooner };
         context.Tx.Put(next);
@@ -184,10 +184,10 @@ internal static class ServiceReconciler
     }
 
     /// <summary>Whether all other tasks of the slot are about to leave, and may keep running until this one is in service.</summary>
-    private static bool Relieves(Snapshot state, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
+    private static bool CanStartAsReplacement(Snapshot state, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
     {
         var others = slot.Tasks.Where(t => t.Id != task.Id && !t.IsOver).ToList();
-        if (others.Count > 0 && StartFirstPolicy.StartsFirst(state, service, task) && others.TrueForAll(t => t.IsLive && t.Revision != task.Revision))
+        if (others.Count > 0 && StartFirstPolicy.ShouldStartFirst(state, service, task) && others.TrueForAll(t => t.IsLive && t.Revision != task.Revision))
             return true;
         return StartFirstPolicy.IsSafe(service)
             && others.TrueForAll(t => t.IsLive && t.Revision == task.Revision && t.NodeId != task.NodeId && (t.Move is not null || leaving.Contains(t)));
@@ -202,19 +202,19 @@ internal static class ServiceReconciler
         // While the process of its predecessor may still be running, the new task waits in state ready.
         var desired = mayStart && slot.Tasks.All(t => t.IsOver) ? DesiredTaskState.Running : DesiredTaskState.Ready;
         if (slot.Newest is not { } newest || newest.Revision != service.Revision)
-            return context.MakeTask(service, slot, desired);
+            return context.CreateTask(service, slot, desired);
 
         // For a task that is still stopping, wait for how it ends.
         if (!newest.IsOver)
             return null;
-        return RestartDecision.Of(slot, service, context.Now) is RestartDecision.Restart restart
+        return RestartDecision.Decide(slot, service, context.Now) is RestartDecision.Restart restart
             ? Restart(context, service, slot, desired, restart, newest)
             : null;
     }
 
     private static ServiceTask Restart(ReconcileContext context, Service service, SlotTasks slot, DesiredTaskState desired, RestartDecision.Restart restart, ServiceTask last)
     {
-        var task = context.MakeTask(service, slot, desired, restart.NotBefore, restart.RestartCount, restart.IsCrashLoop);
+        var task = context.CreateTask(service, slot, desired, restart.NotBefore, restart.RestartCount, restart.IsCrashLoop);
         if (restart.BeginsCrashLoop)
             context.RecordEvent(task, EventType.TaskCrashLoop, $"{task.Name} is in a crash loop: it was restarted {restart.RestartCount} times in a row. {last.Observed.Reason}");
         return task;
@@ -223,11 +223,11 @@ internal static class ServiceReconciler
     private static void RemoveWhenEmpty(ReconcileContext context, Service service)
     {
         var tx = context.Tx;
-        if (tx.State.TasksOf(service.Id).Any())
+        if (tx.State.GetTasks(service.Id).Any())
             return;
-        foreach (var run in tx.State.RunsOf(service.Id).ToList())
+        foreach (var run in tx.State.GetRuns(service.Id).ToList())
             tx.Remove(run);
-        foreach (var revision in tx.State.RevisionsOf(service.Id).ToList())
+        foreach (var revision in tx.State.GetRevisions(service.Id).ToList())
             tx.Remove(revision);
         tx.Remove(service.Id);
     }

@@ -14,7 +14,7 @@ internal static class TaskHistoryPruner
 
     public static void Apply(ReconcileContext context, Service service)
     {
-        var slots = context.Tx.State.TasksOf(service.Id).Any(t => t.HasEnded) ? SlotTasks.Of(context.Tx.State, service) : [];
+        var slots = context.Tx.State.GetTasks(service.Id).Any(t => t.HasEnded) ? SlotTasks.ListForService(context.Tx.State, service) : [];
         foreach (var slot in slots)
         {
             if (context.Tx.IsFull)
@@ -34,7 +34,7 @@ internal static class TaskHistoryPruner
             var isOld = task.EndedAt is { } ended && context.Now - ended > RecordsKeptFor;
             if (service.IsRemoved || age > ContainersPerSlot || isOld)
                 context.SetDesired(task, DesiredTaskState.Remove);
-            if (task.Observed.IsContainerGone && (service.IsRemoved || ((age > RecordsPerSlot || isOld) && !DecidesStill(context, service, slot, task))))
+            if (task.Observed.IsContainerGone && (service.IsRemoved || ((age > RecordsPerSlot || isOld) && !IsNeededForRestartDecision(context, service, slot, task))))
                 context.Tx.Remove(task.Id);
         }
     }
@@ -42,7 +42,7 @@ internal static class TaskHistoryPruner
     // Records that decide the slot's next step are kept: without the record of its end, a completed job would run again
     // a day later, and without those in the window of its restart policy, a crash loop would never reach the limit. A canary
     // may wait for days, and is only rolled back to what is known to have worked.
-    private static bool DecidesStill(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task)
+    private static bool IsNeededForRestartDecision(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task)
     {
         if (task.Revision == service.Rollout?.FromRevision && slot.Tasks.Last(t => t.Revision == task.Revision) == task)
             return true;
@@ -55,10 +55,10 @@ internal static class TaskHistoryPruner
 
     public static void ForgetRevisions(ReconcileContext context, Service service)
     {
-        var revisions = context.Tx.State.RevisionsOf(service.Id).ToList();
+        var revisions = context.Tx.State.GetRevisions(service.Id).ToList();
         if (revisions.Count <= RevisionsKept)
             return;
-        var used = context.Tx.State.TasksOf(service.Id).Select(t => t.Revision).Concat(context.Tx.State.RunsOf(service.Id).Select(r => r.Revision)).Append(service.Revision).ToHashSet();
+        var used = context.Tx.State.GetTasks(service.Id).Select(t => t.Revision).Concat(context.Tx.State.GetRuns(service.Id).Select(r => r.Revision)).Append(service.Revision).ToHashSet();
         foreach (var revision in revisions.SkipLast(RevisionsKept).Where(r => !used.Contains(r.Number)))
             context.Tx.Remove(revision);
     }

@@ -16,7 +16,7 @@ internal static class ReleasePlanner
     /// <returns>The stack with the release of this revision.</returns>
     public static Stack Begin(Snapshot state, Stack stack, StackRevision revision, DateTimeOffset now)
     {
-        var present = state.ServicesOf(stack.Name).Where(s => s is { IsRemoved: false, OneOffOf: null }).ToList();
+        var present = state.GetServices(stack.Name).Where(s => s is { IsRemoved: false, OneOffOf: null }).ToList();
         if (present.Count > 0 && stack.Release?.Failure is null && present.TrueForAll(s => IsRunningWell(state, s)))
             stack = stack with { LastWorkingRevision = stack.AppliedRevision };
 
@@ -40,7 +40,7 @@ internal static class ReleasePlanner
         };
     }
 
-    private static bool HasSucceeded(Snapshot state, Stack stack) => state.DeploymentsOf(stack.Name).Any(d =>
+    private static bool HasSucceeded(Snapshot state, Stack stack) => state.GetDeployments(stack.Name).Any(d =>
         d is { State: DeploymentState.Succeeded, Kind: DeploymentTrigger.Deploy } && d.CreatedAt >= stack.CreatedAt);
 
     // A deployment that failed or was superseded may have converged afterwards.
@@ -50,13 +50,13 @@ internal static class ReleasePlanner
             return false;
         if (service.Spec.Mode.IsJob)
             return service.Spec.Cron is not null || service.WantedReplicas == 0 || JobRunQueries.IsDone(state, service);
-        var working = SlotTasks.CurrentTasks(state, service).Where(t => t.IsInService || t.HasCompleted);
+        var working = SlotTasks.GetCurrentTasks(state, service).Where(t => t.IsInService || t.HasCompleted);
         return working.DistinctBy(t => t.Slot).Count() >= (service.Spec.Mode.IsGlobal ? 1 : service.WantedReplicas);
     }
 
     private static bool IsFailing(Snapshot state, Service service, DateTimeOffset now) => !service.Spec.Mode.IsJob
-        && (state.TasksOf(service.Id).Any(t => t is { IsLive: true, IsCrashLooping: true })
-            || RestartDecision.GivenUp(state, service, now) is not null);
+        && (state.GetTasks(service.Id).Any(t => t is { IsLive: true, IsCrashLooping: true })
+            || RestartDecision.FindFinalFailure(state, service, now) is not null);
 
     private static SortedDictionary<string, ReleasedService> FindChanges(
         Snapshot state, Stack stack, StackRevision revision, List<Service> present)
@@ -85,12 +85,12 @@ internal static class ReleasePlanner
     }
 
     private static bool HasSameSpec(Service service, ServiceSpec spec) =>
-        CanonicalJson.HashOf(service.FileSpec with { Container = service.Container })
-        == CanonicalJson.HashOf(spec with { Container = spec.Container with { Generation = service.Generation } });
+        CanonicalJson.ComputeHash(service.FileSpec with { Container = service.Container })
+        == CanonicalJson.ComputeHash(spec with { Container = spec.Container with { Generation = service.Generation } });
 
     private static ReleasedService Describe(Snapshot state, Service service)
     {
-        var tasks = state.TasksOf(service.Id).Where(t => t.Revision == service.Revision).ToList();
+        var tasks = state.GetTasks(service.Id).Where(t => t.Revision == service.Revision).ToList();
         return new ReleasedService(service.FileSpec with { Container = service.Container })
         {
             WasBroken = !service.Spec.Mode.IsJob && tasks.Count > 0 && !tasks.Exists(t => t.HasWorked),
@@ -102,7 +102,7 @@ internal static class ReleasePlanner
     {
         if (stack.Release is not { Failure: null, CanRollBack: true } earlier)
             return [];
-        var isInterrupted = state.DeploymentsOf(stack.Name)
+        var isInterrupted = state.GetDeployments(stack.Name)
             .LastOrDefault(d => d.Service is null && d.ToRevision == earlier.Revision)
             is { State: DeploymentState.Running or DeploymentState.Superseded };
         return earlier.Services.Where(change => state.FindService(stack.Name, change.Key) is var service
@@ -136,6 +136,6 @@ internal static class ReleasePlanner
 
     private static bool HasTasksToStart(Snapshot state, Service? service, ServiceSpec spec) =>
         service is not { IsRemoved: false, Rollout: null }
-        || CanonicalJson.HashOf(service.Container) != CanonicalJson.HashOf(spec.Container with { Generation = service.Generation })
-        || !state.TasksOf(service.Id).Any(t => t.Revision == service.Revision && t.InServiceSince is not null);
+        || CanonicalJson.ComputeHash(service.Container) != CanonicalJson.ComputeHash(spec.Container with { Generation = service.Generation })
+        || !state.GetTasks(service.Id).Any(t => t.Revision == service.Revision && t.InServiceSince is not null);
 }

@@ -42,7 +42,7 @@ internal static class ReleaseReconciler
     private static ReleaseFailure? FindFailure(ReconcileContext context, Stack stack, StackRelease release)
     {
         var state = context.Tx.State;
-        var services = state.ServicesOf(stack.Name)
+        var services = state.GetServices(stack.Name)
             .Where(s => !s.IsRemoved && !release.Independent.Contains(s.Name) && !release.AlreadyFailing.Contains(s.Name))
             .ToList();
         var awaited = OneTimeJobs.FindAwaited(services.Select(s => s.FileSpec));
@@ -60,7 +60,7 @@ internal static class ReleaseReconciler
     // If the release changes nothing else, the added service stays, so that its logs can be read.
     private static IEnumerable<(Service Service, string? Reason)> FindAddedFailures(
         ReconcileContext context, Stack stack, StackRelease release, List<Service> services) =>
-        from deployment in context.Tx.State.DeploymentsOf(stack.Name)
+        from deployment in context.Tx.State.GetDeployments(stack.Name)
         where deployment is { Service: null, State: DeploymentState.Running } && deployment.ToRevision == release.Revision
         where release.Services.Values.Any(change => change.Previous is not null)
         from service in services
@@ -70,28 +70,28 @@ internal static class ReleaseReconciler
 
     private static string? FindStartFailure(ReconcileContext context, Service service, Deployment deployment)
     {
-        var tasks = SlotTasks.CurrentTasks(context.Tx.State, service).ToList();
+        var tasks = SlotTasks.GetCurrentTasks(context.Tx.State, service).ToList();
         var failed = DeploymentFailures.Find(context, service, deployment, tasks).ExceedsLimit(tasks)
             ? tasks.Where(task => task.HasFailed).MaxBy(task => task.CreatedAt)
-            : RestartDecision.GivenUp(context.Tx.State, service, context.Now);
-        return failed is null ? null : context.FailureOf(failed);
+            : RestartDecision.FindFinalFailure(context.Tx.State, service, context.Now);
+        return failed is null ? null : context.DescribeFailure(failed);
     }
 
     private static string? FindJobFailure(ReconcileContext context, Service job)
     {
         var state = context.Tx.State;
         if (!job.Spec.Mode.IsJob)
-            return RestartDecision.GivenUp(state, job, context.Now) is { } task ? context.FailureOf(task) : null;
+            return RestartDecision.FindFinalFailure(state, job, context.Now) is { } task ? context.DescribeFailure(task) : null;
         return job.Spec.Cron is null && JobRunQueries.FindFinalFailure(state, job) is { } run ? run.Reason ?? $"{run.Name} failed." : null;
     }
 
     // A failure after 'service update' belongs to that update, not to the earlier deploy.
     private static bool WasChangedByHand(Snapshot state, Service service, StackRelease release) =>
-        state.DeploymentsOf(service.Stack).Any(d =>
+        state.GetDeployments(service.Stack).Any(d =>
             d.Service == service.Name && d.Kind != DeploymentTrigger.Scale && d.CreatedAt > release.StartedAt);
 
     private static bool HasEnded(Snapshot state, Stack stack, StackRelease release) =>
-        !state.DeploymentsOf(stack.Name).Any(d => d is { Service: null, State: DeploymentState.Running })
-        && state.ServicesOf(stack.Name).All(service => !release.Services.ContainsKey(service.Name)
+        !state.GetDeployments(stack.Name).Any(d => d is { Service: null, State: DeploymentState.Running })
+        && state.GetServices(stack.Name).All(service => !release.Services.ContainsKey(service.Name)
             || (service is { Rollout: null, IsHalted: false } && ReleaseHold.FindJob(state, service) is null));
 }

@@ -22,7 +22,7 @@ internal static class StackReconciler
         if (context.Tx.State.FindStack(name) is not { } stack)
             return [];
         if (stack.IsRemoved)
-            return TakeDown(context, stack);
+            return TearDown(context, stack);
         if (stack.Revision == stack.AppliedRevision || context.Tx.State.FindStackRevision(name, stack.Revision) is not { } revision)
             return StopOrStart(context, stack);
 
@@ -40,7 +40,7 @@ internal static class StackReconciler
         if (context.Tx.IsFull)
             return touched;
         context.Tx.Put(stack with { AppliedRevision = stack.Revision });
-        foreach (var old in context.Tx.State.RevisionsOf(name).SkipLast(RevisionsKept).ToList())
+        foreach (var old in context.Tx.State.GetRevisions(name).SkipLast(RevisionsKept).ToList())
             context.Tx.Remove(old);
         return touched;
     }
@@ -48,8 +48,8 @@ internal static class StackReconciler
     private static List<ServiceId> StopOrStart(ReconcileContext context, Stack stack)
     {
         var touched = new List<ServiceId>();
-        var changing = context.Tx.State.ServicesOf(stack.Name).Where(s => s.IsStopped != stack.IsStopped && !s.IsRemoved).ToList();
-        foreach (var service in stack.IsStopped ? NextToStop(context.Tx.State, stack, changing) : changing)
+        var changing = context.Tx.State.GetServices(stack.Name).Where(s => s.IsStopped != stack.IsStopped && !s.IsRemoved).ToList();
+        foreach (var service in stack.IsStopped ? GetNextToStop(context.Tx.State, stack, changing) : changing)
         {
             if (context.Tx.IsFull)
                 return touched;
@@ -65,12 +65,12 @@ internal static class StackReconciler
     /// on nodes that cannot report their end hold up nothing.
     /// </summary>
     /// <param name="left">The services of the stack that have not been marked to stop yet.</param>
-    private static List<Service> NextToStop(Snapshot state, Stack stack, List<Service> left)
+    private static List<Service> GetNextToStop(Snapshot state, Stack stack, List<Service> left)
     {
         if (left.Count == 0)
             return left;
-        var running = state.ServicesOf(stack.Name)
-            .Where(s => s.FileSpec.DependsOn.Count > 0 && state.TasksOf(s.Id).Any(t => t is { State: TaskState.Running, IsOver: false, NodeId: { } node } && state.Find(node) is { State: NodeState.Ready }))
+        var running = state.GetServices(stack.Name)
+            .Where(s => s.FileSpec.DependsOn.Count > 0 && state.GetTasks(s.Id).Any(t => t is { State: TaskState.Running, IsOver: false, NodeId: { } node } && state.Find(node) is { State: NodeState.Ready }))
             .ToList();
 
         // Also by way of one that does not run, such as a finished migration.
@@ -99,7 +99,7 @@ internal static class StackReconciler
         if (!revision.Prune)
             return touched;
         var named = revision.Services.Select(s => s.Name).ToHashSet();
-        foreach (var gone in context.Tx.State.ServicesOf(stack.Name).Where(s => !named.Contains(s.Name) && s is { IsRemoved: false, OneOffOf: null }).ToList())
+        foreach (var gone in context.Tx.State.GetServices(stack.Name).Where(s => !named.Contains(s.Name) && s is { IsRemoved: false, OneOffOf: null }).ToList())
         {
             if (context.Tx.IsFull)
                 return touched;
@@ -144,7 +144,7 @@ internal static class StackReconciler
         var tx = context.Tx;
         if (tx.State.FindService(stack.Name, spec.Name) is not { } service)
         {
-            service = new Service(context.Ids.NextService(), stack.Name, spec, ServiceOverrides.None, Revision: 0, context.Now, context.Now);
+            service = new Service(context.Ids.CreateServiceId(), stack.Name, spec, ServiceOverrides.None, Revision: 0, context.Now, context.Now);
             tx.AddEvent(new ClusterEvent(context.Now, EventType.ServiceCreated, $"Service {service.FullName} was created.") { Stack = stack.Name, Service = spec.Name });
         }
 
@@ -174,7 +174,7 @@ internal static class StackReconciler
             DeriveNetwork(tx, stack, spec);
 
         var named = specs.Select(s => s.Name).ToHashSet();
-        foreach (var gone in tx.State.NetworksOf(stack).Where(n => !named.Contains(n.Name)).ToList().TakeWhile(_ => !tx.IsFull))
+        foreach (var gone in tx.State.GetNetworks(stack).Where(n => !named.Contains(n.Name)).ToList().TakeWhile(_ => !tx.IsFull))
             tx.Put(gone with { IsRemoved = true });
     }
 
@@ -187,10 +187,10 @@ internal static class StackReconciler
         if (spec.External && known is { Stack: { } owner } && owner != stack)
             return;
         var network = new Network(spec.External ? null : stack, spec, new Dictionary<NodeId, string>());
-        tx.Put(known is null ? network : WithAddressesOf(known, network));
+        tx.Put(known is null ? network : WithKnownAddresses(known, network));
     }
 
-    private static Network WithAddressesOf(Network known, Network network) => network with
+    private static Network WithKnownAddresses(Network known, Network network) => network with
     {
         Subnets = known.Subnets,
         Blocks = network.Spec.HasOneSubnet ? known.Blocks : network.Blocks,
@@ -210,21 +210,21 @@ internal static class StackReconciler
         }
     }
 
-    private static List<ServiceId> TakeDown(ReconcileContext context, Stack stack)
+    private static List<ServiceId> TearDown(ReconcileContext context, Stack stack)
     {
         var tx = context.Tx;
-        var services = tx.State.ServicesOf(stack.Name).ToList();
-        foreach (var service in NextToStop(tx.State, stack, services.FindAll(s => !s.IsRemoved)).TakeWhile(_ => !tx.IsFull))
+        var services = tx.State.GetServices(stack.Name).ToList();
+        foreach (var service in GetNextToStop(tx.State, stack, services.FindAll(s => !s.IsRemoved)).TakeWhile(_ => !tx.IsFull))
             tx.Put(service with { IsRemoved = true, UpdatedAt = context.Now });
         if (services.Count > 0)
             return [.. services.Select(s => s.Id)];
 
-        foreach (var network in tx.State.NetworksOf(stack.Name).Where(n => !n.IsRemoved).ToList().TakeWhile(_ => !tx.IsFull))
+        foreach (var network in tx.State.GetNetworks(stack.Name).Where(n => !n.IsRemoved).ToList().TakeWhile(_ => !tx.IsFull))
             tx.Put(network with { IsRemoved = true });
         ForgetUnusedNetworks(tx);
         if (!RemoveVolumes(tx, stack) || tx.IsFull)
             return [];
-        foreach (var revision in tx.State.RevisionsOf(stack.Name).ToList())
+        foreach (var revision in tx.State.GetRevisions(stack.Name).ToList())
             tx.Remove(revision);
         foreach (var secret in tx.State.Secrets.Where(s => s.Stack == stack.Name).ToList())
             tx.Remove(secret);
@@ -242,15 +242,15 @@ internal static class StackReconciler
         var ended = tx.State.Networks.Where(n => n.IsRemoved || n.Stack is null).ToList();
         if (ended.Count == 0)
             return;
-        var used = UsedNetworks(tx.State);
+        var used = GetUsedNetworks(tx.State);
         foreach (var network in ended.Where(n => !used.Contains(n.Name)).TakeWhile(_ => !tx.IsFull))
             tx.Remove(network);
     }
 
-    private static HashSet<string> UsedNetworks(Snapshot state)
+    private static HashSet<string> GetUsedNetworks(Snapshot state)
     {
         var running = from service in state.Services
-                      from number in state.TasksOf(service.Id).Where(t => !t.Observed.IsContainerGone).Select(t => t.Revision).Distinct()
+                      from number in state.GetTasks(service.Id).Where(t => !t.Observed.IsContainerGone).Select(t => t.Revision).Distinct()
                       select state.FindRevision(service.Id, number)?.Container;
         return [.. running.OfType<ContainerSpec>().Concat(state.Services.Select(s => s.Container)).SelectMany(c => c.Networks).Select(n => n.Network)];
     }
@@ -258,7 +258,7 @@ internal static class StackReconciler
     /// <returns>False while a node still has to remove a volume.</returns>
     private static bool RemoveVolumes(Transaction tx, Stack stack)
     {
-        var volumes = tx.State.VolumesOf(stack.Name).ToList();
+        var volumes = tx.State.GetVolumes(stack.Name).ToList();
         if (!stack.RemovesVolumes)
         {
             // The data stays on its node; a stack of the same name finds it again by name.

@@ -42,7 +42,7 @@ internal static class StackRollback
             return;
         var state = context.Tx.State;
         var specs = release.Services.Values.Select(change => change.Previous).OfType<ServiceSpec>();
-        var awaited = OneTimeJobs.FindAwaited(specs.Concat(state.ServicesOf(stack.Name).Select(s => s.FileSpec)));
+        var awaited = OneTimeJobs.FindAwaited(specs.Concat(state.GetServices(stack.Name).Select(s => s.FileSpec)));
         var changes = Copy(release);
 
         // Jobs go last: once one counts as done, the new versions that wait for it would start.
@@ -90,9 +90,9 @@ internal static class StackRollback
     private static bool IsStorageInUse(Snapshot state, string stack, ServiceSpec previous) =>
         WritableStorage.GetAll(previous.Container).ToList() is { Count: > 0 } storage
         && state.FindService(stack, previous.Name) is not { IsRemoved: false }
-        && state.ServicesOf(stack).Any(other => other.IsRemoved && other.Name != previous.Name
+        && state.GetServices(stack).Any(other => other.IsRemoved && other.Name != previous.Name
             && WritableStorage.GetAll(other.Container).Intersect(storage).Any()
-            && state.TasksOf(other.Id).Any(t => !t.IsOver));
+            && state.GetTasks(other.Id).Any(t => !t.IsOver));
 
     private static Service Restore(ReconcileContext context, Service service, ReleasedService change, ReleaseFailure failure)
     {
@@ -127,7 +127,7 @@ internal static class StackRollback
             : failure.Service;
 
     // Tasks of a job belong to its runs.
-    private static void StopUnstarted(ReconcileContext context, Service service) => context.Tx.State.TasksOf(service.Id)
+    private static void StopUnstarted(ReconcileContext context, Service service) => context.Tx.State.GetTasks(service.Id)
         .Where(t => t is { IsLive: true, Run: null } and ({ Desired: DesiredTaskState.Ready } or { NodeId: null }))
         .Where(t => t.Revision == service.Revision)
         .ToList().ForEach(context.Stop);
@@ -137,7 +137,7 @@ internal static class StackRollback
         foreach (var name in previous.Container.Networks.Select(n => n.Network))
         {
             if (tx.State.FindNetwork(name) is not { IsRemoved: false }
-                && tx.State.RevisionsOf(stack.Name).SelectMany(r => r.Networks).LastOrDefault(n => n.Name == name) is { } spec)
+                && tx.State.GetRevisions(stack.Name).SelectMany(r => r.Networks).LastOrDefault(n => n.Name == name) is { } spec)
             {
                 StackReconciler.DeriveNetwork(tx, stack.Name, spec);
             }

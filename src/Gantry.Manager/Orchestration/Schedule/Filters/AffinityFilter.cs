@@ -3,17 +3,17 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// <summary>Checks the services that must run on the node, and those that must not.</summary>
 internal static class AffinityFilter
 {
-    public static int RefusingFilters(in CandidateNode candidate)
+    public static int GetFailedFilters(in CandidateNode candidate)
     {
         var refusing = 0;
-        foreach (var (neighbour, _) in candidate.Query.Neighbourhood?.Broken(candidate.Index) ?? [])
-            refusing |= 1 << (int)FilterOf(neighbour);
+        foreach (var (neighbour, _) in candidate.Query.Neighbourhood?.GetViolations(candidate.Index) ?? [])
+            refusing |= 1 << (int)GetFilterKind(neighbour);
         return refusing;
     }
 
-    public static IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> Refusals(CandidateNode candidate)
+    public static IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetRejections(CandidateNode candidate)
     {
-        foreach (var (neighbour, tasks) in candidate.Query.Neighbourhood?.Broken(candidate.Index) ?? [])
+        foreach (var (neighbour, tasks) in candidate.Query.Neighbourhood?.GetViolations(candidate.Index) ?? [])
         {
             var other = neighbour.Service;
             yield return neighbour.Rule switch
@@ -30,6 +30,6 @@ internal static class AffinityFilter
         }
     }
 
-    private static NodeFilterKind FilterOf(ResolvedServiceAffinity neighbour) =>
+    private static NodeFilterKind GetFilterKind(ResolvedServiceAffinity neighbour) =>
         neighbour.Rule == AffinityKind.MustBe ? NodeFilterKind.Affinity : NodeFilterKind.AntiAffinity;
 }

@@ -24,7 +24,7 @@ internal sealed class Constraint
         Text = text;
         _property = property;
         _operator = op;
-        _operands = property.IsArchitecture ? [.. operands.Select(PlatformFilter.Architecture)] : operands;
+        _operands = property.IsArchitecture ? [.. operands.Select(PlatformFilter.NormalizeArchitecture)] : operands;
         if (op == ConstraintOperator.Matches)
             _pattern = new Regex(operands[0], RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, MatchTimeout);
         if (op is ConstraintOperator.Less or ConstraintOperator.AtMost or ConstraintOperator.More or ConstraintOperator.AtLeast)
@@ -67,14 +67,14 @@ internal sealed class Constraint
 
     public bool IsMetBy(Node node)
     {
-        var value = _property.ValueOf(node);
+        var value = _property.GetValue(node);
         return _operator switch
         {
-            ConstraintOperator.Equal => Equal(value, _operands[0]),
-            ConstraintOperator.NotEqual => !Equal(value, _operands[0]),
+            ConstraintOperator.Equal => MatchesOperand(value, _operands[0]),
+            ConstraintOperator.NotEqual => !MatchesOperand(value, _operands[0]),
             ConstraintOperator.Matches => value is not null && Matches(value),
-            ConstraintOperator.In => _operands.Any(operand => Equal(value, operand)),
-            ConstraintOperator.NotIn => !_operands.Any(operand => Equal(value, operand)),
+            ConstraintOperator.In => _operands.Any(operand => MatchesOperand(value, operand)),
+            ConstraintOperator.NotIn => !_operands.Any(operand => MatchesOperand(value, operand)),
             ConstraintOperator.Exists => value is not null,
             ConstraintOperator.Less => Compare(value) < 0,
             ConstraintOperator.AtMost => Compare(value) <= 0,
@@ -85,9 +85,9 @@ internal sealed class Constraint
     }
 
     /// <summary>Explains why a node does not meet it.</summary>
-    public string ReasonFor(Node node)
+    public string DescribeMismatch(Node node)
     {
-        var value = _property.ValueOf(node);
+        var value = _property.GetValue(node);
         if (value is null)
             return $"constraint {Text}: not set";
         return _bound is not null && VersionNumber.TryParse(value) is null
@@ -95,17 +95,17 @@ internal sealed class Constraint
             : $"constraint {Text}: the value is {value}";
     }
 
-    public string ChangeFor(Node node) => (_property.NodeLabel, _operator) switch
+    public string SuggestFix(Node node) => (_property.NodeLabel, _operator) switch
     {
         ({ } label, ConstraintOperator.Equal) => $"add label {label}={_operands[0]}",
         ({ } label, ConstraintOperator.In) => $"add label {label}={_operands[0]}",
         ({ } label, ConstraintOperator.Exists) => $"add label {label}",
-        ({ } label, ConstraintOperator.NotEqual or ConstraintOperator.NotIn) => $"remove label {label}={_property.ValueOf(node)}",
+        ({ } label, ConstraintOperator.NotEqual or ConstraintOperator.NotIn) => $"remove label {label}={_property.GetValue(node)}",
         ({ } label, _) => $"set label {label} so that {Text}",
         _ => $"remove constraint {Text}",
     };
 
-    private bool Equal(string? value, string operand)
+    private bool MatchesOperand(string? value, string operand)
     {
         if (value is not null && _property.IsAddress && IPNetwork.TryParse(operand, out var network))
             return IPAddress.TryParse(value, out var address) && network.Contains(address);

@@ -8,12 +8,12 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// </summary>
 internal static class HostPortFilter
 {
-    public static bool Passes(in CandidateNode candidate)
+    public static bool Accepts(in CandidateNode candidate)
     {
         var ports = candidate.Query.HostPorts;
         for (var i = 0; i < ports.Count; i++)
         {
-            if (candidate.Load.HolderOf(ports[i], candidate.Slot) is not null)
+            if (candidate.Load.FindPortHolder(ports[i], candidate.Slot) is not null)
                 return false;
         }
 
@@ -21,22 +21,22 @@ internal static class HostPortFilter
     }
 
     /// <summary>One entry per port that is in use.</summary>
-    public static IEnumerable<(string Reason, string Change)> Refusals(CandidateNode candidate)
+    public static IEnumerable<(string Reason, string Change)> GetRejections(CandidateNode candidate)
     {
         foreach (var port in candidate.Query.HostPorts)
         {
-            if (candidate.Load.HolderOf(port, candidate.Slot) is not { } holder)
+            if (candidate.Load.FindPortHolder(port, candidate.Slot) is not { } holder)
                 continue;
 
-            var wanted = $"{port.Published}/{port.Protocol} on {AddressOf(port)}";
-            var where = AddressOf(holder) == AddressOf(port) ? "" : $" on {AddressOf(holder)}";
+            var wanted = $"{port.Published}/{port.Protocol} on {FormatAddress(port)}";
+            var where = FormatAddress(holder) == FormatAddress(port) ? "" : $" on {FormatAddress(holder)}";
             yield return (
                 $"port {wanted} is in use by {holder.Holder}{where}",
                 $"free port {port.Published}/{port.Protocol}, in use by {holder.Holder}");
         }
     }
 
-    private static string AddressOf(PublishedPort port) => port.HostIp is null or "" ? "0.0.0.0" : port.HostIp;
+    private static string FormatAddress(PublishedPort port) => port.HostIp is null or "" ? "0.0.0.0" : port.HostIp;
 
-    private static string AddressOf(PortInUse port) => port.HostIp is null or "" ? "0.0.0.0" : port.HostIp;
+    private static string FormatAddress(PortInUse port) => port.HostIp is null or "" ? "0.0.0.0" : port.HostIp;
 }

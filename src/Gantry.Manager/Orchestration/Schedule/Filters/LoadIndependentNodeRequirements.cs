@@ -11,35 +11,35 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement, bool 
     private readonly List<(Constraint? Constraint, string Problem)> _constraints =
         [.. placement.Constraints.Select(text => (Constraint.TryParse(text, out var problem), problem))];
 
-    public bool AdmittedBy(Node node) => RefusingFilters(node) == 0;
+    public bool AreMetBy(Node node) => GetFailedFilters(node) == 0;
 
     /// <summary>The filters that reject the node, as bits <c>1 &lt;&lt; filter</c>.</summary>
-    public int RefusingFilters(Node node)
+    public int GetFailedFilters(Node node)
     {
         var refusing = IsUsable(node) ? 0 : 1 << (int)NodeFilterKind.State;
         if (node.Availability != NodeAvailability.Active)
             refusing |= 1 << (int)NodeFilterKind.Availability;
-        if (!PlatformFilter.Passes(_platform, node))
+        if (!PlatformFilter.Accepts(_platform, node))
             refusing |= 1 << (int)NodeFilterKind.Platform;
         if (_constraints.Any(wanted => wanted.Constraint?.IsMetBy(node) != true))
             refusing |= 1 << (int)NodeFilterKind.Constraint;
         return refusing;
     }
 
-    public IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> Refusals(Node node)
+    public IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetRejections(Node node)
     {
         if (!IsUsable(node))
-            yield return (NodeFilterKind.State, NodeStateFilter.StateReason(node), "bring the node back");
+            yield return (NodeFilterKind.State, NodeStateFilter.DescribeState(node), "bring the node back");
         if (node.Availability != NodeAvailability.Active)
-            yield return (NodeFilterKind.Availability, NodeStateFilter.AvailabilityReason(node), NodeStateFilter.AvailabilityChange(node));
-        if (!PlatformFilter.Passes(_platform, node))
-            yield return (NodeFilterKind.Platform, PlatformFilter.Reason(_platform, node), $"use an image for {PlatformFilter.Of(node)}");
+            yield return (NodeFilterKind.Availability, NodeStateFilter.DescribeAvailability(node), NodeStateFilter.SuggestAvailabilityChange(node));
+        if (!PlatformFilter.Accepts(_platform, node))
+            yield return (NodeFilterKind.Platform, PlatformFilter.DescribeRejection(_platform, node), $"use an image for {PlatformFilter.FormatPlatform(node)}");
         foreach (var (constraint, problem) in _constraints)
         {
             if (constraint is null)
                 yield return (NodeFilterKind.Constraint, problem, "correct the constraint");
             else if (!constraint.IsMetBy(node))
-                yield return (NodeFilterKind.Constraint, constraint.ReasonFor(node), constraint.ChangeFor(node));
+                yield return (NodeFilterKind.Constraint, constraint.DescribeMismatch(node), constraint.SuggestFix(node));
         }
     }
 

@@ -52,22 +52,22 @@ internal sealed class NodeProperty
             "node.id" => node => node.Id.ToString(),
             "node.name" or "node.hostname" => node => node.Name,
             "node.role" => node => node.IsManager ? "manager" : "worker",
-            "node.ip" => node => HostOf(node.Address),
+            "node.ip" => node => GetHost(node.Address),
             "node.platform.os" => node => node.Facts.Os,
-            "node.platform.arch" => node => PlatformFilter.Architecture(node.Facts.Architecture),
+            "node.platform.arch" => node => PlatformFilter.NormalizeArchitecture(node.Facts.Architecture),
             _ => null,
         };
         return read is null ? null : new NodeProperty(known, read);
     }
 
     /// <returns>Null when the node does not have it.</returns>
-    public string? ValueOf(Node node)
+    public string? GetValue(Node node)
     {
         // A label may be set to an empty value; an empty fact is unknown.
         var value = _read(node);
         return value is "" && !IsLabel ? null : value;
     }
 
-    private static string HostOf(string address) =>
+    private static string GetHost(string address) =>
         System.Net.IPEndPoint.TryParse(address, out var endpoint) ? endpoint.Address.ToString() : address;
 }

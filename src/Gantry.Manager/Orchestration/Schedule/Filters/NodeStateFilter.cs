@@ -6,7 +6,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// <summary>Requires a node to be reachable and to accept new tasks.</summary>
 internal static class NodeStateFilter
 {
-    public static string StateReason(Node node)
+    public static string DescribeState(Node node)
     {
         var what = node.State switch
         {
@@ -25,7 +25,7 @@ internal static class NodeStateFilter
         return node.Problem is null ? what + since : $"{what}{since}: {node.Problem}";
     }
 
-    public static string AvailabilityReason(Node node) => node.Availability switch
+    public static string DescribeAvailability(Node node) => node.Availability switch
     {
         NodeAvailability.Active => "active",
         NodeAvailability.Pause => "paused",
@@ -34,6 +34,6 @@ internal static class NodeStateFilter
         _ => throw new ArgumentOutOfRangeException(nameof(node), node.Availability, "No such availability."),
     };
 
-    public static string AvailabilityChange(Node node) =>
+    public static string SuggestAvailabilityChange(Node node) =>
         node.Availability == NodeAvailability.Drain ? "undrain the node" : "set the node active";
 }

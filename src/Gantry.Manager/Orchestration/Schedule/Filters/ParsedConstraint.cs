@@ -41,10 +41,10 @@ internal sealed record ParsedConstraint(string Property, ConstraintOperator Oper
             return null;
         }
 
-        return TryReadWord(property, rest, ref parts);
+        return TryReadKeywordOperator(property, rest, ref parts);
     }
 
-    private static string? TryReadWord(string property, string rest, ref ParsedConstraint parts)
+    private static string? TryReadKeywordOperator(string property, string rest, ref ParsedConstraint parts)
     {
         if (rest.Equals("exists", StringComparison.OrdinalIgnoreCase))
         {

@@ -8,24 +8,24 @@ internal static class PlatformFilter
     /// <param name="platform">
     /// <c>os/arch</c>, <c>os/arch/variant</c> or <c>os</c>. Engines do not report their variant, so it is not compared.
     /// </param>
-    public static bool Passes(string? platform, Node node)
+    public static bool Accepts(string? platform, Node node)
     {
         if (string.IsNullOrEmpty(platform))
             return true;
 
         var parts = platform.Split('/');
         return parts[0].Equals(node.Facts.Os, StringComparison.OrdinalIgnoreCase)
-            && (parts.Length == 1 || Architecture(parts[1]) == Architecture(node.Facts.Architecture));
+            && (parts.Length == 1 || NormalizeArchitecture(parts[1]) == NormalizeArchitecture(node.Facts.Architecture));
     }
 
-    public static string Reason(string? platform, Node node) =>
-        $"platform: needs {platform}, is {Of(node)}";
+    public static string DescribeRejection(string? platform, Node node) =>
+        $"platform: needs {platform}, is {FormatPlatform(node)}";
 
-    public static string Of(Node node) =>
-        node.Facts.Os.Length == 0 ? "unknown" : $"{node.Facts.Os}/{Architecture(node.Facts.Architecture)}";
+    public static string FormatPlatform(Node node) =>
+        node.Facts.Os.Length == 0 ? "unknown" : $"{node.Facts.Os}/{NormalizeArchitecture(node.Facts.Architecture)}";
 
     /// <summary>Converts an architecture to its name in images: kernels and engines use other names for the same processors.</summary>
-    public static string Architecture(string name) => name.ToLowerInvariant() switch
+    public static string NormalizeArchitecture(string name) => name.ToLowerInvariant() switch
     {
         "x86_64" or "x86-64" => "amd64",
         "aarch64" => "arm64",

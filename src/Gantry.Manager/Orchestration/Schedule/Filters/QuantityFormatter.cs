@@ -11,16 +11,16 @@ internal static class QuantityFormatter
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB"];
 
     /// <summary>Rounded down to a tenth; negative amounts are shown as 0.</summary>
-    public static string Bytes(long bytes) => Bytes(Math.Max(0, bytes), decimal.Floor);
+    public static string FormatBytes(long bytes) => FormatBytes(Math.Max(0, bytes), decimal.Floor);
 
-    public static string BytesAtLeast(long bytes) => Bytes(bytes, decimal.Ceiling);
+    public static string FormatBytesRoundedUp(long bytes) => FormatBytes(bytes, decimal.Ceiling);
 
     /// <summary>Rounded down to a thousandth of a core; negative amounts are shown as 0.</summary>
-    public static string Cores(long nanos) => Number(decimal.Floor(Math.Max(0, nanos) / 1_000_000m) / 1_000);
+    public static string FormatCores(long nanos) => FormatNumber(decimal.Floor(Math.Max(0, nanos) / 1_000_000m) / 1_000);
 
-    public static string CoresAtLeast(long nanos) => Number(decimal.Ceiling(nanos / 1_000_000m) / 1_000);
+    public static string FormatCoresRoundedUp(long nanos) => FormatNumber(decimal.Ceiling(nanos / 1_000_000m) / 1_000);
 
-    private static string Bytes(long bytes, Func<decimal, decimal> round)
+    private static string FormatBytes(long bytes, Func<decimal, decimal> round)
     {
         var unit = 0;
         var amount = (decimal)bytes;
@@ -30,8 +30,8 @@ internal static class QuantityFormatter
             unit++;
         }
 
-        return $"{Number(round(amount * 10) / 10)} {Units[unit]}";
+        return $"{FormatNumber(round(amount * 10) / 10)} {Units[unit]}";
     }
 
-    private static string Number(decimal number) => number.ToString("0.###", CultureInfo.InvariantCulture);
+    private static string FormatNumber(decimal number) => number.ToString("0.###", CultureInfo.InvariantCulture);
 }

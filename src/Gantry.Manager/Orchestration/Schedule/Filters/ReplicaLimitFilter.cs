@@ -3,14 +3,14 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// <summary><c>max_replicas_per_node</c>.</summary>
 internal static class ReplicaLimitFilter
 {
-    public static bool Passes(in CandidateNode candidate) =>
+    public static bool Accepts(in CandidateNode candidate) =>
         candidate.Query.Request.Placement.MaxReplicasPerNode is var most
         && (most <= 0 || candidate.ServiceTasks < most);
 
-    public static string Reason(in CandidateNode candidate) =>
+    public static string DescribeRejection(in CandidateNode candidate) =>
         $"max_replicas_per_node {candidate.Query.Request.Placement.MaxReplicasPerNode}: "
         + $"has {candidate.ServiceTasks} of {candidate.Query.Service}";
 
-    public static string Change(in CandidateNode candidate) =>
+    public static string SuggestFix(in CandidateNode candidate) =>
         $"raise max_replicas_per_node to {candidate.ServiceTasks + 1}";
 }

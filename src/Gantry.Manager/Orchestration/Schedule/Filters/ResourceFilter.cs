@@ -6,7 +6,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// </summary>
 internal static class ResourceFilter
 {
-    public static int RefusingFilters(in CandidateNode candidate)
+    public static int GetFailedFilters(in CandidateNode candidate)
     {
         var (need, free) = (candidate.Query.Need, candidate.Free);
         var refusing = 0;
@@ -21,40 +21,40 @@ internal static class ResourceFilter
         return refusing;
     }
 
-    public static (string Reason, string Change) CpuRefusal(in CandidateNode candidate)
+    public static (string Reason, string Change) GetCpuRejection(in CandidateNode candidate)
     {
         var (need, free, all) = (candidate.Query.Need.CpuNanos, candidate.Free.CpuNanos, candidate.Load.Capacity.CpuNanos);
         return (
-            $"cpu: needs {QuantityFormatter.CoresAtLeast(need)}, {QuantityFormatter.Cores(free)} of {QuantityFormatter.Cores(all)} cores free",
-            Change(QuantityFormatter.Cores(free), QuantityFormatter.CoresAtLeast(need), "cores", free));
+            $"cpu: needs {QuantityFormatter.FormatCoresRoundedUp(need)}, {QuantityFormatter.FormatCores(free)} of {QuantityFormatter.FormatCores(all)} cores free",
+            SuggestFix(QuantityFormatter.FormatCores(free), QuantityFormatter.FormatCoresRoundedUp(need), "cores", free));
     }
 
-    public static (string Reason, string Change) MemoryRefusal(in CandidateNode candidate) =>
-        BytesRefusal(
+    public static (string Reason, string Change) GetMemoryRejection(in CandidateNode candidate) =>
+        CreateBytesRejection(
             "memory", candidate.Query.Need.MemoryBytes, candidate.Free.MemoryBytes, candidate.Load.Capacity.MemoryBytes);
 
-    public static (string Reason, string Change) DiskRefusal(in CandidateNode candidate) =>
-        BytesRefusal("disk", candidate.Query.Need.DiskBytes, candidate.Free.DiskBytes, candidate.Load.Capacity.DiskBytes);
+    public static (string Reason, string Change) GetDiskRejection(in CandidateNode candidate) =>
+        CreateBytesRejection("disk", candidate.Query.Need.DiskBytes, candidate.Free.DiskBytes, candidate.Load.Capacity.DiskBytes);
 
     /// <returns>The largest share by which a reservation must be reduced, 0 to 1; above 1 when nothing at all is free.</returns>
-    public static double CutNeeded(in CandidateNode candidate)
+    public static double GetLargestShortfall(in CandidateNode candidate)
     {
         var (need, free) = (candidate.Query.Need, candidate.Free);
-        var disk = candidate.Load.Capacity.DiskBytes > 0 ? Cut(need.DiskBytes, free.DiskBytes) : 0;
-        return Math.Max(disk, Math.Max(Cut(need.CpuNanos, free.CpuNanos), Cut(need.MemoryBytes, free.MemoryBytes)));
+        var disk = candidate.Load.Capacity.DiskBytes > 0 ? GetShortfall(need.DiskBytes, free.DiskBytes) : 0;
+        return Math.Max(disk, Math.Max(GetShortfall(need.CpuNanos, free.CpuNanos), GetShortfall(need.MemoryBytes, free.MemoryBytes)));
     }
 
-    private static double Cut(long need, long free)
+    private static double GetShortfall(long need, long free)
     {
         if (need <= 0 || need <= free)
             return 0;
         return free <= 0 ? 5 : (double)(need - free) / need;
     }
 
-    private static (string Reason, string Change) BytesRefusal(string what, long need, long free, long all) => (
-        $"{what}: needs {QuantityFormatter.BytesAtLeast(need)}, {QuantityFormatter.Bytes(free)} of {QuantityFormatter.Bytes(all)} free",
-        Change(QuantityFormatter.Bytes(free), QuantityFormatter.BytesAtLeast(need), $"of {what}", free));
+    private static (string Reason, string Change) CreateBytesRejection(string what, long need, long free, long all) => (
+        $"{what}: needs {QuantityFormatter.FormatBytesRoundedUp(need)}, {QuantityFormatter.FormatBytes(free)} of {QuantityFormatter.FormatBytes(all)} free",
+        SuggestFix(QuantityFormatter.FormatBytes(free), QuantityFormatter.FormatBytesRoundedUp(need), $"of {what}", free));
 
-    private static string Change(string free, string need, string what, long freeAmount) =>
+    private static string SuggestFix(string free, string need, string what, long freeAmount) =>
         freeAmount > 0 ? $"reserve at most {free} {what}" : $"free {need} {what}";
 }

@@ -19,7 +19,7 @@ internal sealed class VersionNumber : IComparable<VersionNumber>
         _preRelease = preRelease;
     }
 
-    public static VersionNumber Of(int major, int minor) => new([major, minor], "");
+    public static VersionNumber Create(int major, int minor) => new([major, minor], "");
 
     /// <returns>Null when the text is neither a number nor a version.</returns>
     public static VersionNumber? TryParse(string text)
@@ -48,7 +48,7 @@ internal sealed class VersionNumber : IComparable<VersionNumber>
 
         for (var i = 0; i < Math.Max(_parts.Count, other._parts.Count); i++)
         {
-            var compared = PartAt(i).CompareTo(other.PartAt(i));
+            var compared = GetPart(i).CompareTo(other.GetPart(i));
             if (compared != 0)
                 return compared;
         }
@@ -60,5 +60,5 @@ internal sealed class VersionNumber : IComparable<VersionNumber>
 
     public override string ToString() => string.Join('.', _parts) + (_preRelease.Length == 0 ? "" : $"-{_preRelease}");
 
-    private decimal PartAt(int index) => index < _parts.Count ? _parts[index] : 0;
+    private decimal GetPart(int index) => index < _parts.Count ? _parts[index] : 0;
 }

@@ -5,7 +5,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// <summary>Places tasks that use a local volume on the node that holds its data.</summary>
 internal static class VolumeFilter
 {
-    public static bool Passes(in CandidateNode candidate, VolumeLocations homes)
+    public static bool Accepts(in CandidateNode candidate, VolumeLocations homes)
     {
         var volumes = candidate.Query.Volumes;
         for (var i = 0; i < volumes.Count; i++)
@@ -18,18 +18,18 @@ internal static class VolumeFilter
     }
 
     /// <summary>One entry per volume whose data is on another node.</summary>
-    public static IEnumerable<(string Reason, string Change)> Refusals(CandidateNode candidate, SchedulingCycle set)
+    public static IEnumerable<(string Reason, string Change)> GetRejections(CandidateNode candidate, SchedulingCycle set)
     {
         var node = candidate.Load.Node;
         if (candidate.Query.Request.VolumeRefusals.TryGetValue(node.Id, out var refusal))
             yield return refusal;
         foreach (var volume in candidate.Query.Volumes.Where(volume => !set.Volumes.Admit(volume, candidate.Index)))
-            yield return DescribeRefusal(volume, [.. set.Volumes.Of(volume).Select(home => set.Nodes[home].Node)], node);
+            yield return DescribeRejection(volume, [.. set.Volumes.GetNodes(volume).Select(home => set.Nodes[home].Node)], node);
     }
 
     /// <summary>Says that the data of a volume is on other nodes than this one.</summary>
     /// <param name="isPerNode">Each replica has its own data, so a stale copy may be that of another one.</param>
-    public static (string Reason, string Change) DescribeRefusal(string volume, List<Node> homes, Node node, bool isPerNode = false)
+    public static (string Reason, string Change) DescribeRejection(string volume, List<Node> homes, Node node, bool isPerNode = false)
     {
         var names = string.Join(", ", homes.Select(n => n.Name).Order(StringComparer.Ordinal));
         var useStale = !isPerNode && node.VolumeCopies.Any(copy => copy.Name == volume && copy.State == Model.Volumes.VolumeCopyState.Stale)

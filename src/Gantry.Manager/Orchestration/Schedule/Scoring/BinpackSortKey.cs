@@ -9,7 +9,7 @@ internal static class BinpackSortKey
     private const int MostFailures = (1 << 4) - 1;
     private const int MostTasks = (1 << 20) - 1;
 
-    public static ulong Of(int shareAfter, int tasks, int failures, bool lacksImage) =>
+    public static ulong Compute(int shareAfter, int tasks, int failures, bool lacksImage) =>
         ((ulong)(ReservedShare.Most - shareAfter) << 25)
         | ((ulong)(MostTasks - Math.Clamp(tasks, 0, MostTasks)) << 5)
         | ((ulong)Math.Min(failures, MostFailures) << 1)

@@ -26,18 +26,18 @@ internal readonly record struct MarginalPlacementCost(double Memory, double Cpu)
     /// Computes the cost from measured usage as of the snapshot, and from reservations; both in bytes and shares of the
     /// node.
     /// </summary>
-    public static MarginalPlacementCost Of(NodeAllocationState load, ResourceAmount need, ResourceAmount credit, int tasks)
+    public static MarginalPlacementCost Compute(NodeAllocationState load, ResourceAmount need, ResourceAmount credit, int tasks)
     {
         var usage = load.Node.Usage;
         var memory = Math.Max(1, load.Capacity.MemoryBytes);
         var usedMemory = usage.MemoryUsedBytes + load.Held.MemoryBytes - credit.MemoryBytes;
         var cpu = Math.Max(1, load.Capacity.CpuNanos);
         var cpuUsage = usage.CpuShare + ((double)load.CpuNanosPlaced / cpu);
-        var jobs = Increase(Math.Min(tasks, MostTasks) / EasyTasks, 1 / EasyTasks);
+        var jobs = ComputeIncrease(Math.Min(tasks, MostTasks) / EasyTasks, 1 / EasyTasks);
 
         return new MarginalPlacementCost(
-            Increase((double)usedMemory / memory, (double)need.MemoryBytes / memory) + jobs,
-            Increase(cpuUsage / CpuScale, (double)need.CpuNanos / cpu / CpuScale) + jobs);
+            ComputeIncrease((double)usedMemory / memory, (double)need.MemoryBytes / memory) + jobs,
+            ComputeIncrease(cpuUsage / CpuScale, (double)need.CpuNanos / cpu / CpuScale) + jobs);
     }
 
     /// <summary>A key that sorts like <see cref="Total"/>. Lower is better.</summary>
@@ -49,6 +49,6 @@ internal readonly record struct MarginalPlacementCost(double Memory, double Cpu)
         return (BitConverter.DoubleToUInt64Bits(Math.Max(0, Total)) & ~Rounding) | ((ulong)Math.Min(failures, 15) << 1) | (lacksImage ? 1UL : 0);
     }
 
-    private static double Increase(double used, double more) =>
+    private static double ComputeIncrease(double used, double more) =>
         more == 0 ? 0 : Math.Pow(Base, used + more) - Math.Pow(Base, used);
 }

@@ -12,20 +12,20 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
     private readonly int[] _branchTasks = CountBranches(set, query, slot);
 
     /// <returns>The winner, then the best <paramref name="runnersUp"/> of the others.</returns>
-    public IReadOnlyList<NodeScore> Take(int winner, int runnersUp) =>
-        [ScoreOf(query.CandidateAt(winner, slot)), .. Rank(node => node != winner, runnersUp)];
+    public IReadOnlyList<NodeScore> RankWithWinner(int winner, int runnersUp) =>
+        [ComputeScore(query.GetCandidate(winner, slot)), .. Rank(node => node != winner, runnersUp)];
 
     /// <returns>The best <paramref name="most"/> of the nodes that fit, best first.</returns>
     public IEnumerable<NodeScore> Rank(Func<int, bool> isAsked, int most)
     {
         var ranked = query.Class.ByRing.Nodes
             .Where(isAsked)
-            .Select(node => query.CandidateAt(node, slot))
-            .Where(candidate => query.Admits(candidate))
-            .Select(candidate => (Candidate: candidate, Key: NodeSortKey.Of(candidate)))
+            .Select(node => query.GetCandidate(node, slot))
+            .Where(candidate => query.Accepts(candidate))
+            .Select(candidate => (Candidate: candidate, Key: NodeSortKey.Compute(candidate)))
             .ToList();
         ranked.Sort((left, right) => Compare(left.Candidate, left.Key, right.Candidate, right.Key));
-        return ranked.Take(most).Select(node => ScoreOf(node.Candidate));
+        return ranked.Take(most).Select(node => ComputeScore(node.Candidate));
     }
 
     private static int[] CountBranches(SchedulingCycle set, PreparedPlacementRequest query, PendingTask slot)
@@ -36,7 +36,7 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
             Add(entry.Node, entry.Tasks);
         foreach (var task in slot.Replaces)
         {
-            if (query.Counts(task) && set.IndexOf(task.Node) is >= 0 and var node)
+            if (query.IsCounted(task) && set.IndexOf(task.Node) is >= 0 and var node)
                 Add(node, -1);
         }
 
@@ -44,7 +44,7 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
 
         void Add(int node, int count)
         {
-            foreach (var branch in map.PathOf(map.LeafOf(node)))
+            foreach (var branch in map.GetPath(map.GetLeaf(node)))
                 tasks[branch] += count;
         }
     }
@@ -55,7 +55,7 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
         if (compared != 0)
             return compared;
 
-        var (leftPath, rightPath) = (PathOf(left), PathOf(right));
+        var (leftPath, rightPath) = (GetPath(left), GetPath(right));
         for (var level = 0; level < leftPath.Length; level++)
         {
             compared = _branchTasks[leftPath[level]].CompareTo(_branchTasks[rightPath[level]]);
@@ -67,16 +67,16 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
             return preferences[right.Index].CompareTo(preferences[left.Index]);
 
         return leftKey == rightKey
-            ? TieBreaker.Distance(start, PlaceOf(left)).CompareTo(TieBreaker.Distance(start, PlaceOf(right)))
+            ? TieBreaker.GetDistance(start, GetTieBreakPosition(left)).CompareTo(TieBreaker.GetDistance(start, GetTieBreakPosition(right)))
             : leftKey.CompareTo(rightKey);
     }
 
-    private int[] PathOf(in CandidateNode candidate) => query.SpreadMap.PathOf(query.SpreadMap.LeafOf(candidate.Index));
+    private int[] GetPath(in CandidateNode candidate) => query.SpreadMap.GetPath(query.SpreadMap.GetLeaf(candidate.Index));
 
-    private ulong PlaceOf(in CandidateNode candidate) =>
-        query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)set.RankOf(candidate.Index) : candidate.Load.RingPlace;
+    private ulong GetTieBreakPosition(in CandidateNode candidate) =>
+        query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)set.GetNameRank(candidate.Index) : candidate.Load.RingPlace;
 
-    private NodeScore ScoreOf(in CandidateNode candidate)
+    private NodeScore ComputeScore(in CandidateNode candidate)
     {
         var load = candidate.Load;
         var held = load.Held - candidate.Vacated.Amount;
@@ -86,28 +86,28 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
             load.Node.Name,
             (slot.Only ?? slot.Preferred) == load.Node.Id,
             candidate.Failures >= NodeSortKey.TroublingFailures,
-            BranchesOf(candidate),
+            GetBranches(candidate),
             query.Preferences?[candidate.Index],
             candidate.ServiceTasks,
             candidate.Failures,
-            ReservedShare.Of(held, load.Capacity) / 1_000_000.0,
-            ReservedShare.Of(held + query.Need, load.Capacity) / 1_000_000.0,
+            ReservedShare.Compute(held, load.Capacity) / 1_000_000.0,
+            ReservedShare.Compute(held + query.Need, load.Capacity) / 1_000_000.0,
             tasks,
-            query.Strategy == SchedulingStrategy.Epvm ? MarginalPlacementCost.Of(load, query.Need, candidate.Vacated.Amount, tasks) : null,
-            query.Strategy == SchedulingStrategy.RoundRobin ? TurnOf(set.RankOf(candidate.Index)) : null,
-            query.NodesWithImage.Length > 0 && !query.LacksImage(candidate.Index));
+            query.Strategy == SchedulingStrategy.Epvm ? MarginalPlacementCost.Compute(load, query.Need, candidate.Vacated.Amount, tasks) : null,
+            query.Strategy == SchedulingStrategy.RoundRobin ? GetRoundRobinOffset(set.GetNameRank(candidate.Index)) : null,
+            query.NodesWithImage.Length > 0 && !query.IsImageMissing(candidate.Index));
     }
 
-    private int TurnOf(int nameRank) => (nameRank - (int)start + set.Nodes.Length) % set.Nodes.Length;
+    private int GetRoundRobinOffset(int nameRank) => (nameRank - (int)start + set.Nodes.Length) % set.Nodes.Length;
 
-    private List<SpreadGroupTaskCount> BranchesOf(in CandidateNode candidate)
+    private List<SpreadGroupTaskCount> GetBranches(in CandidateNode candidate)
     {
-        var path = PathOf(candidate);
+        var path = GetPath(candidate);
         var branches = new List<SpreadGroupTaskCount>(path.Length);
         for (var level = 0; level < path.Length; level++)
         {
             var property = query.SpreadMap.Properties[level];
-            var value = NodeProperty.TryParse(property)?.ValueOf(candidate.Load.Node) ?? "";
+            var value = NodeProperty.TryParse(property)?.GetValue(candidate.Load.Node) ?? "";
             branches.Add(new SpreadGroupTaskCount(property, value, _branchTasks[path[level]]));
         }
 

@@ -9,10 +9,10 @@ internal static class ReservedShare
     /// </summary>
     public const int Most = (1 << 21) - 1;
 
-    public static int Of(ResourceAmount held, ResourceAmount capacity) =>
-        Math.Max(Of(held.CpuNanos, capacity.CpuNanos), Of(held.MemoryBytes, capacity.MemoryBytes));
+    public static int Compute(ResourceAmount held, ResourceAmount capacity) =>
+        Math.Max(Compute(held.CpuNanos, capacity.CpuNanos), Compute(held.MemoryBytes, capacity.MemoryBytes));
 
-    private static int Of(long held, long capacity)
+    private static int Compute(long held, long capacity)
     {
         if (held <= 0)
             return 0;

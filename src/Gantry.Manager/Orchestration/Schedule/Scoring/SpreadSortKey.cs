@@ -10,7 +10,7 @@ internal static class SpreadSortKey
     private const int MostFailures = (1 << 4) - 1;
     private const int MostTasks = (1 << 20) - 1;
 
-    public static ulong Of(int serviceTasks, int failures, int share, int tasks, bool lacksImage) =>
+    public static ulong Compute(int serviceTasks, int failures, int share, int tasks, bool lacksImage) =>
         ((ulong)Math.Clamp(serviceTasks, 0, MostServiceTasks) << 46)
         | ((ulong)Math.Min(failures, MostFailures) << 42)
         | ((ulong)share << 21)

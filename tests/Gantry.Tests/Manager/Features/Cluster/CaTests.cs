@@ -23,11 +23,11 @@ public sealed class CaTests
         await rig.Store.UpdateAsync(
             tx =>
             {
-                var ids = IdGenerator.Seeded(9);
+                var ids = IdGenerator.CreateSeeded(9);
                 var own = tx.State.FindNode("n1")!;
-                tx.Put(own with { Id = ids.NextNode(), Name = "old", Index = 1, KeyHash = "a", Authority = calm.Fingerprint });
-                tx.Put(own with { Id = ids.NextNode(), Name = "new", Index = 2, KeyHash = "b", Authority = "next" });
-                tx.Put(own with { Id = ids.NextNode(), Name = "unseen", Index = 3, KeyHash = "c" });
+                tx.Put(own with { Id = ids.CreateNodeId(), Name = "old", Index = 1, KeyHash = "a", Authority = calm.Fingerprint });
+                tx.Put(own with { Id = ids.CreateNodeId(), Name = "new", Index = 2, KeyHash = "b", Authority = "next" });
+                tx.Put(own with { Id = ids.CreateNodeId(), Name = "unseen", Index = 3, KeyHash = "c" });
                 tx.Put(tx.State.Settings with { CaRotation = new CaRotation(calm.Fingerprint, TimeProvider.System.GetUtcNow(), "ana") { To = "next" } });
             },
             Ct);
@@ -57,7 +57,7 @@ public sealed class CaTests
     public async Task To_finish_without_the_missing_names_them_in_the_event()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { Id = IdGenerator.Seeded(9).NextNode(), Name = "n2", Index = 1, KeyHash = "a" }), Ct);
+        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { Id = IdGenerator.CreateSeeded(9).CreateNodeId(), Name = "n2", Index = 1, KeyHash = "a" }), Ct);
         (await rig.SendAsync(HttpMethod.Post, Rotate, "{}")).Dispose();
 
         using var answer = await rig.SendAsync(HttpMethod.Post, Rotate, """{"finish":true}""");

@@ -18,7 +18,7 @@ public sealed class ClusterTests
     {
         await using var rig = await ApiRig.StartAsync();
         await SetForeignAsync(rig, "10.128.62.0/24");
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
 
         var cluster = await rig.GetAsync("/v1/cluster", ApiJsonContext.Default.ClusterItem);
 
@@ -31,7 +31,7 @@ public sealed class ClusterTests
     {
         await using var rig = await ApiRig.StartAsync();
         await SetForeignAsync(rig, "10.128.0.0/9");
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         Assert.Single(Assert.Single(rig.Store.Current.Networks).Problems);
 
         using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"addressPool":"172.20.0.0/14"}""");
@@ -63,7 +63,7 @@ public sealed class ClusterTests
     public async Task The_strategy_of_the_cluster_ranks_nodes_for_services_that_name_none(string strategy, int nodes)
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { Id = IdGenerator.Seeded(9).NextNode(), Name = "n2", Index = 1 }), Ct);
+        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { Id = IdGenerator.CreateSeeded(9).CreateNodeId(), Name = "n2", Index = 1 }), Ct);
 
         using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", $$"""{"strategy":"{{strategy}}"}""");
         answer.EnsureSuccessStatusCode();

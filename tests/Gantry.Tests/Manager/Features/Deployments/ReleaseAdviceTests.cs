@@ -35,7 +35,7 @@ public sealed class ReleaseAdviceTests
         (await rig.DeployAsync("shop", "services: {report: {image: a, x-gantry: {cron: {schedule: '30 2 * * *', timezone: Europe/Berlin}}}}")).EnsureSuccessStatusCode().Dispose();
         await rig.WhenAsync(state => state.Services.Any());
         var jobs = await rig.GetAsync("/v1/jobs", ApiJsonContext.Default.ListResponseJobItem);
-        var runs = Gantry.Model.Jobs.CronSchedule.Of(rig.Store.Current.Services.Single().Spec.Cron!)!.RunsAtClockChange(DateTimeOffset.Parse("2027-03-27T12:00:00Z", CultureInfo.InvariantCulture));
+        var runs = Gantry.Model.Jobs.CronSchedule.FromPolicy(rig.Store.Current.Services.Single().Spec.Cron!)!.GetRunsAtClockChange(DateTimeOffset.Parse("2027-03-27T12:00:00Z", CultureInfo.InvariantCulture));
         await using var server = new ScriptedServer().Json("GET /v1/jobs?scheduled=true", jobs with { Items = [jobs.Items.Single() with { ClockChangeRuns = runs }] }, ApiJsonContext.Default.ListResponseJobItem);
 
         var listed = await new CliRun(server).RunAsync(["cron", "ls"]);

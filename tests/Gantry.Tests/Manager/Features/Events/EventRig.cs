@@ -56,7 +56,7 @@ internal sealed class EventRig : IDisposable
         // Whoever does this can also count and write checksums.
         var revision = new ClusterRevision(database.ReadNumber("SELECT epoch FROM meta"), database.ReadNumber("SELECT revision FROM meta"));
         var objects = database.ReadNumber("SELECT count(*) FROM objects");
-        database.Execute($"UPDATE meta SET objects = {objects}, checksum = {Schema.MetaChecksum(revision, objects)}");
+        database.Execute($"UPDATE meta SET objects = {objects}, checksum = {Schema.ComputeMetaChecksum(revision, objects)}");
     }
 
     /// <summary>Writes an event into the file, or over the one that is there.</summary>
@@ -68,7 +68,7 @@ internal sealed class EventRig : IDisposable
     }
 
     /// <summary>The revision number of the event with this message.</summary>
-    public static long RevisionOf(DatabaseConnection database, string message) =>
+    public static long GetRevision(DatabaseConnection database, string message) =>
         database.ReadNumber($"SELECT revision FROM events WHERE value LIKE '%\"{message}\"%'");
 
     public async Task<EventIntegrityReport> VerifyAsync()
@@ -115,9 +115,9 @@ internal sealed class EventRig : IDisposable
         var key = database.ReadTexts($"SELECT max(key) FROM objects WHERE kind = {kind}").Single();
         var modified = database.ReadNumber($"SELECT modified FROM objects WHERE kind = {kind} AND key = '{key}'");
         var value = JsonWithoutDefaults.WriteBytes(change(JsonWithoutDefaults.Read<EventSeal>(Encoding.UTF8.GetBytes(database.ReadTexts($"SELECT value FROM objects WHERE kind = {kind} AND key = '{key}'").Single()))));
-        var name = SqliteRowKey.Of("", key, stackalloc byte[SqliteRowKey.MostBytes]);
+        var name = SqliteRowKey.Create("", key, stackalloc byte[SqliteRowKey.MostBytes]);
         using var update = database.Prepare($"UPDATE objects SET checksum = ?1, value = ?2 WHERE kind = {kind} AND key = '{key}'");
-        update.Bind(1, RowChecksum.Of(kind, modified, name.Whole, value)).Bind(2, value).Run();
+        update.Bind(1, RowChecksum.Compute(kind, modified, name.Whole, value)).Bind(2, value).Run();
     });
 
     /// <summary>Lets time pass until it is so: the sealing goes on in a thread of its own after each step of the clock.</summary>
@@ -134,11 +134,11 @@ internal sealed class EventRig : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    public EventSealSigner Key() => EventSealSigner.Open(EncryptionKeyStore.In(_folder.File("data")));
+    public EventSealSigner Key() => EventSealSigner.Open(EncryptionKeyStore.FromDataDirectory(_folder.File("data")));
 
     public void DeleteKey() => File.Delete(_folder.File("data/keys/events.key"));
 
-    private Task<StateStore> OpenAsync() => StateStore.OpenAsync(new SqliteBackend(Path), IdGenerator.Seeded(1), Time, NullLogger<StateStore>.Instance, Ct);
+    private Task<StateStore> OpenAsync() => StateStore.OpenAsync(new SqliteBackend(Path), IdGenerator.CreateSeeded(1), Time, NullLogger<StateStore>.Instance, Ct);
 
     private void Copy(string from, string to)
     {

@@ -31,9 +31,9 @@ public sealed class EventSealerTests : IDisposable
 
         _rig.Change(database =>
         {
-            database.Execute($"DELETE FROM events WHERE revision IN ({EventRig.RevisionOf(database, "3")}, {EventRig.RevisionOf(database, "4")})");
-            EventRig.Write(database, EventRig.RevisionOf(database, "7"), "changed");
-            database.Execute($"DELETE FROM events WHERE revision = {EventRig.RevisionOf(database, "299")}");
+            database.Execute($"DELETE FROM events WHERE revision IN ({EventRig.GetRevision(database, "3")}, {EventRig.GetRevision(database, "4")})");
+            EventRig.Write(database, EventRig.GetRevision(database, "7"), "changed");
+            database.Execute($"DELETE FROM events WHERE revision = {EventRig.GetRevision(database, "299")}");
         });
 
         Assert.Equal("Missing 2..5, Changed 6..8 changed, Missing 298..300", await _rig.ProblemsAsync());
@@ -51,7 +51,7 @@ public sealed class EventSealerTests : IDisposable
             await _rig.HappenAsync(store, "2");
         });
 
-        _rig.Change(database => EventRig.Write(database, EventRig.RevisionOf(database, "1") + 1, "forged"));
+        _rig.Change(database => EventRig.Write(database, EventRig.GetRevision(database, "1") + 1, "forged"));
 
         Assert.Equal("Added 1..2 forged", await _rig.ProblemsAsync());
     }
@@ -66,7 +66,7 @@ public sealed class EventSealerTests : IDisposable
 
         _rig.Change(database =>
         {
-            var after = EventRig.RevisionOf(database, first);
+            var after = EventRig.GetRevision(database, first);
             var seal = database.ReadTexts($"SELECT key FROM objects WHERE kind = {(int)StoredObjectKind.EventSeal} ORDER BY key")[int.Parse(first, CultureInfo.InvariantCulture) / 256];
             database.Execute($"DELETE FROM events WHERE revision >= {after} AND revision < {after + 256}");
             database.Execute($"DELETE FROM objects WHERE kind = {(int)StoredObjectKind.EventSeal} AND key = '{seal}'");
@@ -170,11 +170,11 @@ public sealed class EventSealerTests : IDisposable
         var now = State.SampleObjects.Time;
         var seals = Enumerable.Range(0, 5).Select(n => key.Sign(new EventSeal(n, n + 1, EventSealChain.EventsKept / 2, now, now, [], [], []))).ToList();
 
-        Assert.Equal(3, EventSealChain.Expired(seals, now, key));
-        Assert.Equal(5, EventSealChain.Expired(seals, now + EventSealChain.EventsKeptFor + TimeSpan.FromSeconds(1), key));
+        Assert.Equal(3, EventSealChain.CountExpired(seals, now, key));
+        Assert.Equal(5, EventSealChain.CountExpired(seals, now + EventSealChain.EventsKeptFor + TimeSpan.FromSeconds(1), key));
 
         seals[4] = seals[4] with { Events = int.MaxValue, Newest = default };
-        Assert.Equal(2, EventSealChain.Expired(seals, now, key));
+        Assert.Equal(2, EventSealChain.CountExpired(seals, now, key));
     }
 
     private static IEnumerable<string> Numbers(int first, int last) =>

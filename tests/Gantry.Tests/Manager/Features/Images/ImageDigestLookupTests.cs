@@ -87,6 +87,6 @@ public sealed class ImageDigestLookupTests
                 await _asked.Writer.WriteAsync(request, ct);
                 return new Pipe().Reader.AsStream();
             },
-            IdGenerator.Seeded(5)),
+            IdGenerator.CreateSeeded(5)),
         _time);
 }

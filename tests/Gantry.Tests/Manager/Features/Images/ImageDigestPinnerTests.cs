@@ -71,7 +71,7 @@ public sealed class ImageDigestPinnerTests
         var unlooked = await rig.Store.UpdateAsync(
             tx =>
             {
-                var context = new ChangeContext(tx, new Actor("ann"), default, Model.Ids.IdGenerator.Seeded(3));
+                var context = new ChangeContext(tx, new Actor("ann"), default, Model.Ids.IdGenerator.CreateSeeded(3));
                 var found = new PreparedStackDeployment(Shop(Web()), [], [], Prune: true, StackEtagPrecondition.None)
                 {
                     ResolveImage = ImageTagResolutionMode.Always,
@@ -186,7 +186,7 @@ public sealed class ImageDigestPinnerTests
 
         await rig.DeployAsync(Shop(spec), ImageTagResolutionMode.Always, Found(image, Two));
 
-        Assert.Equal((isAsked, isAsked), (ImageDigestPinner.MayAskFor(spec, new Dictionary<string, string>()), Revision(rig).ImageIdentity is not null));
+        Assert.Equal((isAsked, isAsked), (ImageDigestPinner.CanQueryRegistry(spec, new Dictionary<string, string>()), Revision(rig).ImageIdentity is not null));
     }
 
     private static Dictionary<string, string> Found(string image, string digest) => new() { [image] = digest };

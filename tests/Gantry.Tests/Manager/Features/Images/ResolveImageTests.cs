@@ -49,7 +49,7 @@ public sealed class ResolveImageTests
         await WhenDoneAsync(rig);
         using var again = await PutAsync(rig, Always);
 
-        Assert.Equal(TextOf(planned.Plan), TextOf(done.Plan));
+        Assert.Equal(Format(planned.Plan), Format(done.Plan));
         Assert.Equal(
             [(PlannedChangeType.Replace, "image web:1 now resolves to sha256:111111111111… in its registry"), (PlannedChangeType.Replace, "image r.example/web:1 now resolves to sha256:111111111111… in its registry")],
             done.Plan.Services.Select(s => (s.Kind, Assert.Single(s.Reasons))));
@@ -142,7 +142,7 @@ public sealed class ResolveImageTests
     public async Task By_name_is_shown_with_the_service_and_told_in_the_plan()
     {
         await using var rig = await StartAsync(new ResolvedImage(One));
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         await rig.Store.UpdateAsync(
             tx => tx.Put(tx.State.FindRevision(tx.State.FindService("shop", "web")!.Id, 1)! with { PinnedImage = $"web@{One}" }),
             TestContext.Current.CancellationToken);
@@ -199,7 +199,7 @@ public sealed class ResolveImageTests
     private static async Task<IEnumerable<string?>> IdentitiesAsync(ApiRig rig) =>
         (await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items.Select(i => i.Identity);
 
-    private static string TextOf(StackChangePlan plan) => JsonSerializer.Serialize(plan, ApiJsonContext.Default.StackChangePlan);
+    private static string Format(StackChangePlan plan) => JsonSerializer.Serialize(plan, ApiJsonContext.Default.StackChangePlan);
 
     private static Task WhenDoneAsync(ApiRig rig) => rig.WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
 }

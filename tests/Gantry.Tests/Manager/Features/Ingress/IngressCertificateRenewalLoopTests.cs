@@ -28,7 +28,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _acme.Start();
-        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
     }
 
     public async ValueTask DisposeAsync()
@@ -49,8 +49,8 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
 
         await RouteAsync("api", "own.test", IngressTlsKeywords.Internal);
 
-        Assert.Equal(1, (await WhenAsync(GeneratedIngressCertificateNames.OfInternal("own.test"))).Version);
-        Assert.Null(_store.Current.FindCertificate(GeneratedIngressCertificateNames.OfAcme("slow.test")));
+        Assert.Equal(1, (await WhenAsync(GeneratedIngressCertificateNames.GetInternalName("own.test"))).Version);
+        Assert.Null(_store.Current.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName("slow.test")));
     }
 
     [Theory]
@@ -67,7 +67,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
             await asked.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
         }
 
-        var certificate = await WhenAsync(GeneratedIngressCertificateNames.OfAcme("bad.test"));
+        var certificate = await WhenAsync(GeneratedIngressCertificateNames.GetAcmeName("bad.test"));
         Assert.EndsWith(".", certificate.Problem, StringComparison.Ordinal);
         Assert.True(certificate.RetryAt > TimeProvider.System.GetUtcNow().AddSeconds(30));
     }
@@ -86,7 +86,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
             await asked.GetStream().CopyToAsync(Stream.Null, Ct);
         }
 
-        var certificate = await WhenAsync(GeneratedIngressCertificateNames.OfAcme("many.test"));
+        var certificate = await WhenAsync(GeneratedIngressCertificateNames.GetAcmeName("many.test"));
         Assert.Contains("Too many orders.", certificate.Problem, StringComparison.Ordinal);
         Assert.Equal(TimeProvider.System.GetUtcNow().AddHours(3), certificate.RetryAt!.Value, TimeSpan.FromMinutes(1));
     }
@@ -112,7 +112,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
             var state = _store.Current;
             if (state.FindCertificate(name) is { } found)
                 return found;
-            await _store.ChangedAsync(state.Revision, patience.Token);
+            await _store.WaitForChangeAsync(state.Revision, patience.Token);
         }
     }
 }

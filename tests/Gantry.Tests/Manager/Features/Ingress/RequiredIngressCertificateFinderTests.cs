@@ -31,7 +31,7 @@ public sealed class RequiredIngressCertificateFinderTests
     [Fact]
     public void One_is_renewed_when_a_third_of_its_life_is_left()
     {
-        var authority = IngressCertificateFactory.Authority(_box, Now);
+        var authority = IngressCertificateFactory.CreateAuthority(_box, Now);
         var certificate = IngressCertificateFactory.Sign(new StoredIngressCertificate("internal:own.test", IngressCertificateSource.Internal, Now), "own.test", authority, _box, Now);
         _tx.Put(certificate);
 
@@ -57,9 +57,9 @@ public sealed class RequiredIngressCertificateFinderTests
         _tx.Put(new StoredIngressCertificate("auto:old.test", IngressCertificateSource.Acme, Now) { ValidUntil = Now.AddDays(1) });
         _tx.Put(new StoredIngressCertificate("mine", IngressCertificateSource.File, Now));
 
-        Assert.Equal(["internal:old.test"], RequiredIngressCertificateFinder.Unneeded(_tx.State, Now));
-        Assert.Equal(["auto:old.test", "internal:old.test"], RequiredIngressCertificateFinder.Unneeded(_tx.State, Now.AddDays(1)));
+        Assert.Equal(["internal:old.test"], RequiredIngressCertificateFinder.FindUnneeded(_tx.State, Now));
+        Assert.Equal(["auto:old.test", "internal:old.test"], RequiredIngressCertificateFinder.FindUnneeded(_tx.State, Now.AddDays(1)));
     }
 
-    private List<string> Due(DateTimeOffset now) => [.. RequiredIngressCertificateFinder.Due(_tx.State, now).Select(n => n.Name)];
+    private List<string> Due(DateTimeOffset now) => [.. RequiredIngressCertificateFinder.FindDue(_tx.State, now).Select(n => n.Name)];
 }

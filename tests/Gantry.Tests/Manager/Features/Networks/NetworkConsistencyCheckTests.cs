@@ -19,22 +19,22 @@ public sealed class NetworkConsistencyCheckTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.AddNodeAsync("busy", new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 64, 1L << 36, 1L << 38));
         await rig.DeployAsync(new StackSpec("shop", [new ServiceSpec("web", new ContainerSpec("web:1") { Networks = [new NetworkAttachment(Network, [])] })], [new NetworkSpec(Network)], []));
-        var task = Assert.Single(rig.State.TasksOn(rig.State.FindNode("busy")!.Id));
+        var task = Assert.Single(rig.State.GetTasksOnNode(rig.State.FindNode("busy")!.Id));
         await rig.Store.UpdateAsync(
             tx => tx.Put(task with { Observed = task.Observed with { State = TaskState.Running, Addresses = [new TaskAddress(Network, Address)] } }), TestContext.Current.CancellationToken);
 
-        Assert.Empty(NetworkConsistencyCheck.Of(rig.State, [StatusWith([Address])]));
-        Assert.Contains("DNS", FindingOf(StatusWith([])), StringComparison.Ordinal);
+        Assert.Empty(NetworkConsistencyCheck.Check(rig.State, [StatusWith([Address])]));
+        Assert.Contains("DNS", GetFinding(StatusWith([])), StringComparison.Ordinal);
         var right = StatusWith([Address]) with { Services = [new ServiceEndpointStatus(Network, "shop_web", [Address], "10.255.0.1", [Address])], Ingress = [new("shop_web", [Address])] };
-        Assert.Empty(NetworkConsistencyCheck.Of(rig.State, [right]));
-        Assert.Contains("virtual IP 10.255.0.1", FindingOf(right with { Services = [right.Services[0] with { Targets = ["10.128.64.9"] }] }), StringComparison.Ordinal);
-        Assert.Contains("to 10.128.64.9,", FindingOf(right with { Ingress = [new("shop_web", ["10.128.64.9"])] }), StringComparison.Ordinal);
-        Assert.Contains("ingress", FindingOf(right with { Ingress = [new("shop_web", [])] }), StringComparison.Ordinal);
-        Assert.Contains("is away", FindingOf(right with { IngressProblem = "It is away." }), StringComparison.Ordinal);
-        Assert.Contains("over the mesh", FindingOf(StatusWith([]) with { Peers = [right.Peers[0] with { RoundTripMilliseconds = null }] }), StringComparison.Ordinal);
-        Assert.Contains("no container there", FindingOf(new NodeNetworkStatus([], [], []) { Node = "busy" }), StringComparison.Ordinal);
+        Assert.Empty(NetworkConsistencyCheck.Check(rig.State, [right]));
+        Assert.Contains("virtual IP 10.255.0.1", GetFinding(right with { Services = [right.Services[0] with { Targets = ["10.128.64.9"] }] }), StringComparison.Ordinal);
+        Assert.Contains("to 10.128.64.9,", GetFinding(right with { Ingress = [new("shop_web", ["10.128.64.9"])] }), StringComparison.Ordinal);
+        Assert.Contains("ingress", GetFinding(right with { Ingress = [new("shop_web", [])] }), StringComparison.Ordinal);
+        Assert.Contains("is away", GetFinding(right with { IngressProblem = "It is away." }), StringComparison.Ordinal);
+        Assert.Contains("over the mesh", GetFinding(StatusWith([]) with { Peers = [right.Peers[0] with { RoundTripMilliseconds = null }] }), StringComparison.Ordinal);
+        Assert.Contains("no container there", GetFinding(new NodeNetworkStatus([], [], []) { Node = "busy" }), StringComparison.Ordinal);
 
-        string FindingOf(NodeNetworkStatus status) => Assert.Single(NetworkConsistencyCheck.Of(rig.State, [status])).Text;
+        string GetFinding(NodeNetworkStatus status) => Assert.Single(NetworkConsistencyCheck.Check(rig.State, [status])).Text;
     }
 
     private static NodeNetworkStatus StatusWith(IReadOnlyList<string> names) =>

@@ -16,7 +16,7 @@ public sealed class UpdateLoginTests
     public async Task They_are_kept_for_pulls_when_the_update_is_accepted(string body, string query, string username)
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
 
         (await rig.SendAsync(HttpMethod.Post, $"/v1/services/web/update{query}", body.Replace("LOGIN", Login, StringComparison.Ordinal))).Dispose();
 

@@ -30,50 +30,50 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     [Fact]
     public async Task Everything_is_encrypted_with_the_new_key_alone()
     {
-        var box = EncryptionKeyStore.In(_folder.FullName).MakeBox();
-        await using var store = await FilledAsync(box);
-        var old = Reopened();
+        var box = EncryptionKeyStore.FromDataDirectory(_folder.FullName).CreateKeys();
+        await using var store = await CreateFilledStoreAsync(box);
+        var old = ReopenCipher();
 
         await new RotateDataKeyOperation(store, box, TimeProvider.System).RunAsync(new ClusterEtagPrecondition(null), new Actor("ann"), dryRun: false, Ct);
 
-        var renewed = Reopened();
+        var renewed = ReopenCipher();
         Assert.False(renewed.HasOldKeys);
         Assert.Equal(Expected, Values(store.Current, renewed));
-        Assert.All(Sealed(store.Current), value => Assert.False(old.CanOpen(value)));
-        Assert.All(store.Current.Secrets, s => Assert.Equal(renewed.Fingerprint(Encoding.UTF8.GetBytes($"value {s.Version}")), s.Fingerprint));
+        Assert.All(GetCiphertexts(store.Current), value => Assert.False(old.CanOpen(value)));
+        Assert.All(store.Current.Secrets, s => Assert.Equal(renewed.ComputeFingerprint(Encoding.UTF8.GetBytes($"value {s.Version}")), s.Fingerprint));
     }
 
     [Fact]
     public async Task A_rotation_that_was_killed_at_any_time_leaves_everything_readable_and_is_completed()
     {
-        var box = EncryptionKeyStore.In(_folder.FullName).MakeBox();
-        await using var store = await FilledAsync(box);
+        var box = EncryptionKeyStore.FromDataDirectory(_folder.FullName).CreateKeys();
+        await using var store = await CreateFilledStoreAsync(box);
         box.AddKey();
 
         // Killed after the new key was stored, and with a part of the values encrypted with it.
-        Assert.Equal(Expected, Values(store.Current, Reopened()));
+        Assert.Equal(Expected, Values(store.Current, ReopenCipher()));
         var half = store.Current.Secrets.First();
         await store.UpdateAsync(tx => tx.Put(half with { Sealed = box.Seal(box.Open(half.Sealed)) }), Ct);
-        var next = Reopened();
+        var next = ReopenCipher();
         Assert.Equal(Expected, Values(store.Current, next));
 
         await new RotateDataKeyOperation(store, next, TimeProvider.System).FinishAsync(Ct);
 
-        Assert.False(Reopened().HasOldKeys);
-        Assert.Equal(Expected, Values(store.Current, Reopened()));
+        Assert.False(ReopenCipher().HasOldKeys);
+        Assert.Equal(Expected, Values(store.Current, ReopenCipher()));
     }
 
     [Fact]
     public void A_master_key_that_is_missing_or_wrong_is_refused_and_nothing_is_created()
     {
-        EncryptionKeyStore.In(_folder.FullName).MakeBox();
+        EncryptionKeyStore.FromDataDirectory(_folder.FullName).CreateKeys();
         var master = Path.Combine(_folder.FullName, "keys", "master.key");
         var before = File.ReadAllBytes(DataKey(_folder));
 
         File.WriteAllBytes(master, new byte[32]);
-        Assert.Contains("does not match", Assert.Throws<CryptographicException>(() => Reopened()).Message, StringComparison.Ordinal);
+        Assert.Contains("does not match", Assert.Throws<CryptographicException>(() => ReopenCipher()).Message, StringComparison.Ordinal);
         File.Delete(master);
-        Assert.Contains("is missing", Assert.Throws<CryptographicException>(() => Reopened()).Message, StringComparison.Ordinal);
+        Assert.Contains("is missing", Assert.Throws<CryptographicException>(() => ReopenCipher()).Message, StringComparison.Ordinal);
 
         Assert.False(File.Exists(master));
         Assert.Equal(before, File.ReadAllBytes(DataKey(_folder)));
@@ -82,9 +82,9 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     [Fact]
     public async Task A_value_that_cannot_be_decrypted_is_named_and_stops_neither_the_start_nor_a_rotation()
     {
-        var keys = EncryptionKeyStore.In(_folder.FullName);
-        var cipher = keys.MakeBox();
-        await using var store = await FilledAsync(cipher);
+        var keys = EncryptionKeyStore.FromDataDirectory(_folder.FullName);
+        var cipher = keys.CreateKeys();
+        await using var store = await CreateFilledStoreAsync(cipher);
         var lost = store.Current.Credentials.Single() with { Secret = new DataKeyCipher(new byte[32]).Seal("lost"u8) };
         await store.UpdateAsync(tx => tx.Put(lost), Ct);
         var check = new DecryptionCheck(cipher);
@@ -113,23 +113,23 @@ public sealed class RotateDataKeyOperationTests : IDisposable
 
     private static IEnumerable<string> Expected => [.. Enumerable.Range(1, Secrets).Select(i => $"value {i}"), "login", "files", "access key"];
 
-    private static IEnumerable<byte[]> Sealed(Snapshot state) =>
-        [.. state.Secrets.Select(s => s.Sealed), .. state.Registries.Select(r => r.Secret), .. state.RevisionsOf("shop").Select(r => r.Bundle), [.. state.Credentials.Single().Secret]];
+    private static IEnumerable<byte[]> GetCiphertexts(Snapshot state) =>
+        [.. state.Secrets.Select(s => s.Sealed), .. state.Registries.Select(r => r.Secret), .. state.GetRevisions("shop").Select(r => r.Bundle), [.. state.Credentials.Single().Secret]];
 
-    private static IEnumerable<string> Values(Snapshot state, DataKeyCipher box) => Sealed(state).Select(s => Encoding.UTF8.GetString(box.Open(s)));
+    private static IEnumerable<string> Values(Snapshot state, DataKeyCipher box) => GetCiphertexts(state).Select(s => Encoding.UTF8.GetString(box.Open(s)));
 
-    private DataKeyCipher Reopened() => EncryptionKeyStore.In(_folder.FullName).FindBox() ?? throw new InvalidOperationException("There is no key.");
+    private DataKeyCipher ReopenCipher() => EncryptionKeyStore.FromDataDirectory(_folder.FullName).FindCipher() ?? throw new InvalidOperationException("There is no key.");
 
     // Its transactions are too small for all values.
-    private static async Task<StateStore> FilledAsync(DataKeyCipher box)
+    private static async Task<StateStore> CreateFilledStoreAsync(DataKeyCipher box)
     {
         var now = TimeProvider.System.GetUtcNow();
         var backend = new MemoryBackend(new CommitSizeLimits(Operations: 8, Bytes: null));
-        var store = await StateStore.OpenAsync(backend, IdGenerator.Seeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        var store = await StateStore.OpenAsync(backend, IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
         for (var i = 1; i <= Secrets; i++)
         {
             var value = Encoding.UTF8.GetBytes($"value {i}");
-            await store.UpdateAsync(tx => tx.Put(new StoredSecretVersion(SecretKind.Secret, "key", i, box.Seal(value), box.Fingerprint(value), now, "ann")), Ct);
+            await store.UpdateAsync(tx => tx.Put(new StoredSecretVersion(SecretKind.Secret, "key", i, box.Seal(value), box.ComputeFingerprint(value), now, "ann")), Ct);
         }
 
         await store.UpdateAsync(

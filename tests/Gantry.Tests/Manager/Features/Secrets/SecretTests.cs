@@ -27,7 +27,7 @@ public sealed class SecretTests
         for (var i = 1; i < 12; i++)
             await SetAsync(rig, "secrets", $"{i}");
 
-        Assert.Equal(Enumerable.Range(3, 10), rig.Store.Current.VersionsOf(SecretKind.Secret, "key").Select(v => v.Version));
+        Assert.Equal(Enumerable.Range(3, 10), rig.Store.Current.GetSecretVersions(SecretKind.Secret, "key").Select(v => v.Version));
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class SecretTests
 
         var changed = await SetAsync(rig, "secrets", "two");
 
-        Assert.Equal([new SecretRestart("shop_web", rig.Store.Current.DeploymentsOf("shop").Last().Id)], changed.Restarts);
+        Assert.Equal([new SecretRestart("shop_web", rig.Store.Current.GetDeployments("shop").Last().Id)], changed.Restarts);
     }
 
     [Fact]
@@ -168,17 +168,17 @@ public sealed class SecretTests
     {
         await using var rig = await ApiRig.StartAsync();
         await SetAsync(rig, "secrets", "one");
-        (await rig.DeployAsync("shop", Watched("24h"))).EnsureSuccessStatusCode().Dispose();
+        (await rig.DeployAsync("shop", WithMonitor("24h"))).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("shop", 1);
         await SetAsync(rig, "secrets", "two");
 
-        var needed = SecretConsumerFinder.NeededVersions(rig.Store.Current, SecretKind.Secret, "key");
+        var needed = SecretConsumerFinder.GetNeededVersions(rig.Store.Current, SecretKind.Secret, "key");
 
         Assert.Equal([1, 2], needed.Order());
-        (await rig.DeployAsync("shop", Watched("1ms"))).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenAsync(state => SecretConsumerFinder.NeededVersions(state, SecretKind.Secret, "key").SequenceEqual([2]));
+        (await rig.DeployAsync("shop", WithMonitor("1ms"))).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenAsync(state => SecretConsumerFinder.GetNeededVersions(state, SecretKind.Secret, "key").SequenceEqual([2]));
 
-        static string Watched(string monitor) => Users.Replace("web:1,", $"web:1, deploy: {{update_config: {{monitor: {monitor}}}}},", StringComparison.Ordinal);
+        static string WithMonitor(string monitor) => Users.Replace("web:1,", $"web:1, deploy: {{update_config: {{monitor: {monitor}}}}},", StringComparison.Ordinal);
     }
 
     [Fact]

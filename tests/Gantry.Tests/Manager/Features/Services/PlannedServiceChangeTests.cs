@@ -14,7 +14,7 @@ public sealed class PlannedServiceChangeTests
     [Fact]
     public async Task Scaling_is_an_override_until_the_files_number_is_back()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
 
         Assert.IsType<StackChangeOutcome.DeploymentStarted>(await ScaleAsync(rig, 3));
         Assert.Equal(3, rig.Service("web").Overrides.Replicas);
@@ -26,7 +26,7 @@ public sealed class PlannedServiceChangeTests
     [Fact]
     public async Task A_scaling_of_a_stopped_stack_records_the_replicas_that_were_asked_for()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         await rig.ApplyAsync(c => StopStackOperation.Apply(c, "shop", stop: true, StackEtagPrecondition.None));
 
         var scaled = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await ScaleAsync(rig, 3));
@@ -39,7 +39,7 @@ public sealed class PlannedServiceChangeTests
     [InlineData(10_001)]
     public async Task A_number_of_replicas_out_of_bounds_is_refused(int replicas)
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
 
         Assert.IsType<StackChangeOutcome.Rejected>(await ScaleAsync(rig, replicas));
     }
@@ -47,7 +47,7 @@ public sealed class PlannedServiceChangeTests
     [Fact]
     public async Task A_global_service_cannot_be_scaled()
     {
-        await using var rig = await DeployedAsync(ServiceMode.Global);
+        await using var rig = await CreateDeployedRigAsync(ServiceMode.Global);
 
         var refused = Assert.IsType<StackChangeOutcome.Rejected>(await ScaleAsync(rig, 3));
 
@@ -57,11 +57,11 @@ public sealed class PlannedServiceChangeTests
     [Fact]
     public async Task Updates_add_up_and_undo_each_other()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
 
         await UpdateAsync(rig, new ServiceUpdateRequest(Image: "web:2", EnvAdd: new Dictionary<string, string> { ["B"] = "2" }, EnvRemove: ["A"]));
         Assert.Equal(["B"], rig.Service("web").Spec.Container.Environment.Keys);
-        Assert.Equal(["image web:2 (file: web:1)", "environment +B", "environment -A"], ServiceOverrideFormatter.Of(rig.Service("web")));
+        Assert.Equal(["image web:2 (file: web:1)", "environment +B", "environment -A"], ServiceOverrideFormatter.Format(rig.Service("web")));
 
         await UpdateAsync(rig, new ServiceUpdateRequest(Image: "web:1", EnvAdd: new Dictionary<string, string> { ["A"] = "1" }, EnvRemove: ["B"]));
         Assert.True(rig.Service("web").Overrides.IsEmpty);
@@ -70,7 +70,7 @@ public sealed class PlannedServiceChangeTests
     [Fact]
     public async Task An_update_that_changes_nothing_makes_nothing_unless_forced()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var revision = rig.Service("web").Revision;
 
         Assert.IsType<StackChangeOutcome.Unchanged>(await UpdateAsync(rig, new ServiceUpdateRequest(Image: "web:1")));
@@ -82,7 +82,7 @@ public sealed class PlannedServiceChangeTests
     [Fact]
     public async Task A_restart_makes_new_containers_of_the_same()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var before = rig.Service("web");
 
         Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.ApplyAsync(c => RestartServiceOperation.Apply(c, before.Id, ServiceEtagPrecondition.None)));
@@ -94,7 +94,7 @@ public sealed class PlannedServiceChangeTests
     [Fact]
     public async Task A_removed_service_goes_and_is_not_found_again()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var id = rig.Service("web").Id;
 
         Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.ApplyAsync(c => RemoveServiceOperation.Apply(c, id, ServiceEtagPrecondition.None)));
@@ -106,15 +106,15 @@ public sealed class PlannedServiceChangeTests
     [Fact]
     public async Task A_service_that_is_not_what_the_caller_saw_is_not_touched()
     {
-        await using var rig = await DeployedAsync();
+        await using var rig = await CreateDeployedRigAsync();
         var id = rig.Service("web").Id;
-        var seen = new ServiceEtagPrecondition(rig.State.ModifiedAt(StoredObjectKey.Of(id)));
+        var seen = new ServiceEtagPrecondition(rig.State.GetModifiedRevision(StoredObjectKey.FromId(id)));
 
         Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, id, 2, seen)));
         Assert.IsType<StackChangeOutcome.PreconditionFailed>(await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, id, 3, seen)));
     }
 
-    private static async Task<ChangeRig> DeployedAsync(ServiceMode mode = ServiceMode.Replicated)
+    private static async Task<ChangeRig> CreateDeployedRigAsync(ServiceMode mode = ServiceMode.Replicated)
     {
         var rig = await ChangeRig.OpenAsync();
         var container = new ContainerSpec("web:1") { Environment = new Dictionary<string, string> { ["A"] = "1" } };

@@ -27,7 +27,7 @@ public sealed class ServiceItemMapperTests
         _tx.Put(_samples.Task(job, 1, state: first));
         _tx.Put(_samples.Task(job, 2, state: second));
 
-        var item = ServiceItemMapper.Of(_tx.State, job);
+        var item = ServiceItemMapper.ToItem(_tx.State, job);
 
         Assert.Equal((word, wanted), (item.State, item.Wanted));
     }
@@ -43,7 +43,7 @@ public sealed class ServiceItemMapperTests
 
         Assert.Equal(
             ("crash loop", "crash loop", "crash loop"),
-            (TaskItemMapper.Of(_tx.State, task).State, ServiceItemMapper.Of(_tx.State, web).State, StackItemMapper.Of(_tx.State, stack).State));
+            (TaskItemMapper.ToItem(_tx.State, task).State, ServiceItemMapper.ToItem(_tx.State, web).State, StackItemMapper.ToItem(_tx.State, stack).State));
     }
 
     [Fact]
@@ -58,8 +58,8 @@ public sealed class ServiceItemMapperTests
         _tx.Put(web);
         _tx.Put(task);
 
-        Assert.Equal("Restarts at 12:30:05 UTC.", TaskItemMapper.Of(_tx.State, task).Observed.Message);
-        Assert.Equal("shop_web.1: Restarts at 12:30:05 UTC.", ServiceItemMapper.Of(_tx.State, web).Blocked);
+        Assert.Equal("Restarts at 12:30:05 UTC.", TaskItemMapper.ToItem(_tx.State, task).Observed.Message);
+        Assert.Equal("shop_web.1: Restarts at 12:30:05 UTC.", ServiceItemMapper.ToItem(_tx.State, web).Blocked);
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class ServiceItemMapperTests
             var job = _samples.Service($"job{i}");
             job = job with { FileSpec = job.FileSpec with { Cron = cron }, CronStart = new ObservedCronSchedule(cron.Schedule, null, noon) };
 
-            Assert.InRange(JobItemMapper.Of(_tx.State, job, noon).NextRun!.Value, noon.AddHours(12), noon.AddHours(35));
+            Assert.InRange(JobItemMapper.ToItem(_tx.State, job, noon).NextRun!.Value, noon.AddHours(12), noon.AddHours(35));
         });
     }
 
@@ -84,7 +84,7 @@ public sealed class ServiceItemMapperTests
         _tx.Put(_samples.Task(web, 1, state: TaskState.Running) with { LostAt = SampleObjects.Time });
         _tx.Put(_samples.Task(web, 1, state: TaskState.Running));
 
-        var item = ServiceItemMapper.Of(_tx.State, web);
+        var item = ServiceItemMapper.ToItem(_tx.State, web);
 
         Assert.Equal((1, 1, 1), (item.Wanted, item.Running, item.InService));
     }
@@ -98,7 +98,7 @@ public sealed class ServiceItemMapperTests
         _tx.Put(_samples.Task(web, 1, state: TaskState.Running));
         _tx.Put(_samples.Task(web, 1, state: TaskState.Running));
 
-        var item = ServiceItemMapper.Of(_tx.State, web);
+        var item = ServiceItemMapper.ToItem(_tx.State, web);
 
         Assert.Equal(("degraded", 2, 1), (item.State, item.Wanted, item.InService));
     }
@@ -110,6 +110,6 @@ public sealed class ServiceItemMapperTests
         web = web with { FileSpec = web.FileSpec with { Replicas = 0 } };
         _tx.Put(web);
 
-        Assert.Equal("running", ServiceItemMapper.Of(_tx.State, web).State);
+        Assert.Equal("running", ServiceItemMapper.ToItem(_tx.State, web).State);
     }
 }

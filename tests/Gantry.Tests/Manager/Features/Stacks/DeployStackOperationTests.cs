@@ -223,7 +223,7 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
 
-        var seen = StackETag.Of(rig.Store.Current.FindStack("shop")!);
+        var seen = StackETag.Compute(rig.Store.Current.FindStack("shop")!);
 
         Assert.IsType<StackChangeOutcome.PreconditionFailed>(await rig.DeployAsync(Shop(Web(image: "web:2")), new StackEtagPrecondition("7-00000000")));
         Assert.IsType<StackChangeOutcome.PreconditionFailed>(await rig.DeployAsync(Shop(Web(image: "web:2")), new StackEtagPrecondition(MustBeNew: true)));
@@ -236,7 +236,7 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
         await rig.Store.UpdateAsync(
-            tx => RemoveStackOperation.Apply(new ChangeContext(tx, new Actor("ann"), default, Model.Ids.IdGenerator.Seeded(3)), "shop", volumes: false, StackEtagPrecondition.None),
+            tx => RemoveStackOperation.Apply(new ChangeContext(tx, new Actor("ann"), default, Model.Ids.IdGenerator.CreateSeeded(3)), "shop", volumes: false, StackEtagPrecondition.None),
             TestContext.Current.CancellationToken);
 
         Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));

@@ -24,7 +24,7 @@ public sealed class PrivilegedNeighbourTests
     [InlineData("services: {mine: {image: a, volumes: ['data:/d']}, plain: {image: a}, beside: {image: a, pid: 'service:plain'}}\nvolumes: {data: {}}", true)]
     public async Task A_file_may_leave_it_out_but_not_reach_into_it(string compose, bool isAllowed)
     {
-        await using var rig = await GrantedAsync();
+        await using var rig = await CreatePrivilegedRigAsync();
 
         using var answer = await rig.DeployAsync("shop", compose, "?dryRun=true");
 
@@ -39,7 +39,7 @@ public sealed class PrivilegedNeighbourTests
     [InlineData("/v1/volumes/shop_data/restore", HttpStatusCode.BadRequest)]
     public async Task Nor_may_a_shell_or_a_restored_volume(string path, HttpStatusCode expected)
     {
-        await using var rig = await GrantedAsync();
+        await using var rig = await CreatePrivilegedRigAsync();
 
         using var answer = await rig.SendAsync(HttpMethod.Get, path);
 
@@ -65,7 +65,7 @@ public sealed class PrivilegedNeighbourTests
     [InlineData(false)]
     public async Task A_node_is_told_to_check_a_volume_that_a_deployer_reads(bool isDeployer)
     {
-        await using var rig = await GrantedAsync();
+        await using var rig = await CreatePrivilegedRigAsync();
         rig.Rights = isDeployer ? AccessLevel.Write : AccessLevel.Operate;
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new("shop_data")] }), TestContext.Current.CancellationToken);
         bool? mustBePlain = null;
@@ -80,7 +80,7 @@ public sealed class PrivilegedNeighbourTests
         Assert.Equal(isDeployer, mustBePlain);
     }
 
-    private static async Task<ApiRig> GrantedAsync()
+    private static async Task<ApiRig> CreatePrivilegedRigAsync()
     {
         var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", Granted)).EnsureSuccessStatusCode().Dispose();

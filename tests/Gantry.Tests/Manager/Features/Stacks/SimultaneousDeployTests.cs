@@ -46,21 +46,21 @@ public sealed class SimultaneousDeployTests
         Assert.Contains("'shop'", refused.Reason, StringComparison.Ordinal);
 
         static StackChangeOutcome Apply(Transaction tx, StackSpec stack) => ChangeRig.Deployer().Apply(
-            new ChangeContext(tx, new Actor("ann"), default, IdGenerator.Seeded(stack.Name.Length)), new PreparedStackDeployment(stack, [], [], Prune: true, StackEtagPrecondition.None));
+            new ChangeContext(tx, new Actor("ann"), default, IdGenerator.CreateSeeded(stack.Name.Length)), new PreparedStackDeployment(stack, [], [], Prune: true, StackEtagPrecondition.None));
     }
 
     [Fact]
     public async Task Another_stack_gets_no_path_of_a_host()
     {
         await using var rig = await ChangeRig.OpenAsync();
-        await rig.DeployAsync(Routed("/"));
+        await rig.DeployAsync(CreateRoutedStack("/"));
 
         var outcome = ChangeRig.Deployer().Apply(
-            new ChangeContext(rig.Store.Begin(), new Actor("ann"), default, IdGenerator.Seeded(7)), new PreparedStackDeployment(Routed("/login") with { Name = "blog" }, [], [], Prune: true, StackEtagPrecondition.None));
+            new ChangeContext(rig.Store.Begin(), new Actor("ann"), default, IdGenerator.CreateSeeded(7)), new PreparedStackDeployment(CreateRoutedStack("/login") with { Name = "blog" }, [], [], Prune: true, StackEtagPrecondition.None));
 
         Assert.Contains("the host a.test", Assert.IsType<StackChangeOutcome.Rejected>(outcome).Reason, StringComparison.Ordinal);
 
-        static StackSpec Routed(string path) => Shop(Web() with { Ingress = [new IngressRoute(80) { Hosts = ["a.test"], Paths = [path] }] });
+        static StackSpec CreateRoutedStack(string path) => Shop(Web() with { Ingress = [new IngressRoute(80) { Hosts = ["a.test"], Paths = [path] }] });
     }
 
     private static StackSpec Shop(params ServiceSpec[] services) => new("shop", services, [], []);

@@ -32,7 +32,7 @@ public sealed class StackFilesTests
 
         var plan = (await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan;
         Assert.Equal(["image: web:1 → web:2"], Assert.Single(plan.Services).Reasons);
-        Assert.Equal(["echo", "bonjour"], rig.Store.Current.ServicesOf("shop").Single().Spec.Container.Command);
+        Assert.Equal(["echo", "bonjour"], rig.Store.Current.GetServices("shop").Single().Spec.Container.Command);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class StackFilesTests
         using var deployed = await PutAsync(
             rig, new DeployRequest(new Bundle([new BundleFile("compose.yaml", compose)], files, new Dictionary<string, string>(), []) { EnvFile = ".env" }));
         await rig.WhenInServiceAsync("shop", 1);
-        Assert.Equal("web:1", rig.Store.Current.ServicesOf("shop").Single().Spec.Container.Image);
+        Assert.Equal("web:1", rig.Store.Current.GetServices("shop").Single().Spec.Container.Image);
 
         var shown = await rig.GetAsync("/v1/stacks/shop/files", ApiJsonContext.Default.StackFiles);
         Assert.Equal(["./site.conf", ".env"], shown.Named.Select(f => f.Path));
@@ -63,7 +63,7 @@ public sealed class StackFilesTests
     public async Task Whoever_may_only_look_does_not_get_the_files()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         rig.Rights = AccessLevel.Read;
 
         using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/stacks/shop/files");
@@ -84,7 +84,7 @@ public sealed class StackFilesTests
         foreach (var next in new[] { request with { KeepsFiles = true }, request with { ResolveImage = ImageTagResolutionMode.Always } })
         {
             (await PutAsync(rig, next)).EnsureSuccessStatusCode().Dispose();
-            Assert.Equal(expected, Deployed(rig).BuiltImage);
+            Assert.Equal(expected, GetDeployedSpec(rig).BuiltImage);
         }
     }
 
@@ -98,10 +98,10 @@ public sealed class StackFilesTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/redeploy")).EnsureSuccessStatusCode().Dispose();
         (await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { KeepsFiles = true })).EnsureSuccessStatusCode().Dispose();
 
-        Assert.Equal((null, digest), (Deployed(rig).BuiltImage, Deployed(rig).ImageDigest));
+        Assert.Equal((null, digest), (GetDeployedSpec(rig).BuiltImage, GetDeployedSpec(rig).ImageDigest));
     }
 
-    private static ContainerSpec Deployed(ApiRig rig) => rig.Store.Current.FindStackRevision("shop", rig.Store.Current.FindStack("shop")!.Revision)!.Services.Single().Container;
+    private static ContainerSpec GetDeployedSpec(ApiRig rig) => rig.Store.Current.FindStackRevision("shop", rig.Store.Current.FindStack("shop")!.Revision)!.Services.Single().Container;
 
     private static async Task<ApiRig> WithSentImageAsync()
     {

@@ -32,9 +32,9 @@ public sealed class TaskFilterTests
     [Fact]
     public void The_previous_tasks_of_a_slot_are_listed_on_request_and_those_of_removed_slots_only_with_all()
     {
-        Assert.Equal([_running.Id], Listed(EndedTaskInclusionMode.None));
-        Assert.Equal([_failed.Id, _running.Id], Listed(EndedTaskInclusionMode.OfSlots));
-        Assert.Equal([_failed.Id, _running.Id, _scaledDown.Id], Listed(EndedTaskInclusionMode.All));
+        Assert.Equal([_running.Id], ListTasks(EndedTaskInclusionMode.None));
+        Assert.Equal([_failed.Id, _running.Id], ListTasks(EndedTaskInclusionMode.OfSlots));
+        Assert.Equal([_failed.Id, _running.Id, _scaledDown.Id], ListTasks(EndedTaskInclusionMode.All));
     }
 
     [Fact]
@@ -43,23 +43,23 @@ public sealed class TaskFilterTests
         foreach (var history in Enum.GetValues<EndedTaskInclusionMode>())
         {
             var filter = new TaskFilter("shop", null, null, history);
-            Assert.Equal(Listed(history), _tx.State.Tasks.Where(t => filter.Shows(_tx.State, t)).OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt).Select(t => t.Id));
+            Assert.Equal(ListTasks(history), _tx.State.Tasks.Where(t => filter.IsVisible(_tx.State, t)).OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt).Select(t => t.Id));
         }
 
-        Assert.Contains(_failed.Id, new TaskFilter("shop", null, null, EndedTaskInclusionMode.OfSlots).Affected(_tx.State, _running));
+        Assert.Contains(_failed.Id, new TaskFilter("shop", null, null, EndedTaskInclusionMode.OfSlots).GetAffectedIds(_tx.State, _running));
     }
 
     [Fact]
     public void A_task_that_has_ended_is_not_meant_to_run() =>
         Assert.Equal(
             (DesiredTaskState.Shutdown, DesiredTaskState.Running),
-            (TaskItemMapper.Of(_tx.State, _failed).Desired, TaskItemMapper.Of(_tx.State, _running).Desired));
+            (TaskItemMapper.ToItem(_tx.State, _failed).Desired, TaskItemMapper.ToItem(_tx.State, _running).Desired));
 
     [Fact]
     public async Task The_api_lists_the_previous_tasks_after_a_restart()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart")).EnsureSuccessStatusCode().Dispose();
         await rig.WhenThroughAsync();
 
@@ -70,6 +70,6 @@ public sealed class TaskFilterTests
         Assert.All(withPrevious.Items.ExceptBy(current.Items.Select(t => t.Id), t => t.Id), t => Assert.Equal("shutdown", t.State));
     }
 
-    private IEnumerable<TaskId> Listed(EndedTaskInclusionMode history) =>
-        new TaskFilter("shop", null, null, history).In(_tx.State).Select(t => t.Id);
+    private IEnumerable<TaskId> ListTasks(EndedTaskInclusionMode history) =>
+        new TaskFilter("shop", null, null, history).Apply(_tx.State).Select(t => t.Id);
 }

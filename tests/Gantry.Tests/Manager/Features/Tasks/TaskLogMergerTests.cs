@@ -24,7 +24,7 @@ public sealed class TaskLogMergerTests
     [Fact]
     public async Task A_long_interruption_is_reported_once_and_the_output_continues_after_it()
     {
-        await using var store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(1), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), _time, NullLogger<StateStore>.Instance, Ct);
         var samples = new SampleObjects();
         var node = samples.Node("n1");
         var task = samples.Task(samples.Service("web"), slot: 1, node.Id, TaskState.Running);

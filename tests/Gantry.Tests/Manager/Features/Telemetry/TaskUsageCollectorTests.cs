@@ -46,9 +46,9 @@ public sealed class TaskUsageCollectorTests
                 asked.Add(node.Name);
                 if (node.Name == "n2")
                     await Task.Delay(Timeout.InfiniteTimeSpan, _time, ct);
-                return node.Name == "n1" ? UsageOf(tasks[0]) : throw new WorkerConnectionException("Node n4 has no worker connected.");
+                return node.Name == "n1" ? GetUsage(tasks[0]) : throw new WorkerConnectionException("Node n4 has no worker connected.");
             },
-            IdGenerator.Seeded(5));
+            IdGenerator.CreateSeeded(5));
 
         var reading = new TaskUsageCollector(rig.Store, streams, _time).ReadAsync(tasks, Ct);
         Assert.Equal(["n1", "n2", "n4"], asked);
@@ -70,11 +70,11 @@ public sealed class TaskUsageCollectorTests
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(_samples.Node("n1") with { State = NodeState.Down }), Ct);
-        var streams = new WorkerStreamOpener((_, _, _) => throw new WorkerConnectionException("away"), IdGenerator.Seeded(5));
+        var streams = new WorkerStreamOpener((_, _, _) => throw new WorkerConnectionException("away"), IdGenerator.CreateSeeded(5));
 
         Assert.Null((await new TaskUsageCollector(rig.Store, streams, _time).ReadAsync([], Ct)).Missing);
     }
 
-    private static MemoryStream UsageOf(ServiceTask task) =>
+    private static MemoryStream GetUsage(ServiceTask task) =>
         new(Encoding.UTF8.GetBytes(JsonSerializer.Serialize(new TaskResourceUsage(task.Id.ToString(), "", 0.5, 1 << 20, 0, 2), ApiJsonContext.Default.TaskResourceUsage)));
 }

@@ -12,7 +12,7 @@ public sealed class UsageRouteTests
     public async Task Usage_over_time_is_there_for_the_cluster_a_node_and_a_service()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         var (node, task) = (rig.Store.Current.Nodes.Single(), rig.Store.Current.Tasks.Single());
         rig.Usages.Put(new NodeReport(node.Id, node.Facts, new NodeResourceUsage(0.5, 2 << 20), null) { Tasks = [new TaskCgroupUsage(task.Id, 0.25, 1 << 20)] });
         rig.Usages.History.Record(rig.Store.Current, rig.Usages, TimeProvider.System.GetUtcNow());

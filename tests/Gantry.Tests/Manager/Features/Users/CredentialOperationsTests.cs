@@ -26,13 +26,13 @@ public sealed class CredentialOperationsTests
 
         // Another process has written to the store: every change fails from now on.
         await using var rival = await OpenAsync(shared);
-        await rival.UpdateAsync(tx => tx.Put(Of("rival")), Ct);
-        await Assert.ThrowsAsync<StoreUnavailableException>(async () => await store.UpdateAsync(tx => tx.Put(Of("mine")), Ct));
+        await rival.UpdateAsync(tx => tx.Put(CreateGroup("rival")), Ct);
+        await Assert.ThrowsAsync<StoreUnavailableException>(async () => await store.UpdateAsync(tx => tx.Put(CreateGroup("mine")), Ct));
         await credentials.RecordUseAsync(text.Id, Ct);
 
         Assert.Equal(("ann", AccessLevel.Read), (credentials.Authenticate(text)?.Name, credentials.Authenticate(text)?.Access));
 
-        static UserGroup Of(string name) => new(name, [new RoleGrant(Role.Viewer)], DateTimeOffset.UnixEpoch);
+        static UserGroup CreateGroup(string name) => new(name, [new RoleGrant(Role.Viewer)], DateTimeOffset.UnixEpoch);
     }
 
     /// <summary>S07. By rank, so that a pause of the machine counts no more than any other slow answer.</summary>
@@ -71,14 +71,14 @@ public sealed class CredentialOperationsTests
         Assert.Equal("ann", credentials.Authenticate(text)?.Name);
         time.Advance(TimeSpan.FromDays(1));
         Assert.Null(credentials.Authenticate(text));
-        Assert.Null(credentials.Now(text.Id));
+        Assert.Null(credentials.FindCurrentCaller(text.Id));
     }
 
     /// <summary>S10. Hashing takes nearly all of the time, so that leaving it out would be seen at once.</summary>
     [Fact]
     public void A_login_takes_as_long_for_a_name_that_nobody_has()
     {
-        var known = PasswordHasher.Of("a-long-password");
+        var known = PasswordHasher.Hash("a-long-password");
         var ratios = Enumerable.Range(0, 5).Select(_ => Take(null) / Take(known)).Order().ToList();
         Assert.InRange(ratios[2], 0.5, 2);
 
@@ -99,12 +99,12 @@ public sealed class CredentialOperationsTests
 
     private static async Task<(CredentialOperations Credentials, EncodedCredential Text)> WithTokenAsync(StateStore store, TimeProvider? time = null)
     {
-        var credentials = new CredentialOperations(store, new DataKeyCipher(new byte[32]), IdGenerator.Seeded(2), time ?? TimeProvider.System);
+        var credentials = new CredentialOperations(store, new DataKeyCipher(new byte[32]), IdGenerator.CreateSeeded(2), time ?? TimeProvider.System);
         await new UserOperations(store, time ?? TimeProvider.System).StoreAsync("ann", new PutUserRequest([new RoleGrant(Role.Viewer)]), default, new Actor("local"), dryRun: false, Ct);
         var made = await credentials.CreateAsync("ann", new CreateCredentialRequest(CredentialKind.Token, "laptop"), new Actor("local"), dryRun: false, Ct);
         return (credentials, Assert.IsType<ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded>(made).Item.Item2);
     }
 
     private static Task<StateStore> OpenAsync(MemoryBackend shared) =>
-        StateStore.OpenAsync(shared, IdGenerator.Seeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        StateStore.OpenAsync(shared, IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
 }

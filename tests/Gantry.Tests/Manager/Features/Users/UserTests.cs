@@ -21,26 +21,26 @@ public sealed class UserTests
     public async Task Whoever_has_a_role_in_one_stack_sees_and_changes_nothing_of_another()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         (await rig.DeployAsync("shop-backup", "services: {vault: {image: vault:1, volumes: ['d:/d'], x-gantry: {ingress: {host: vault.test, port: 80}}}}\nvolumes: {d: }")).Dispose();
         await rig.WhenInServiceAsync("shop-backup", 1);
         await rig.WhenThroughAsync();
         var dora = await TokenAsync(rig, "dora", "deployer:shop");
-        var theirs = rig.Store.Current.ServicesOf("shop-backup").Single();
+        var theirs = rig.Store.Current.GetServices("shop-backup").Single();
 
         foreach (var list in new[] { "stacks", "services", "tasks", "deployments", "volumes", "networks", "images", "ingress-routes", "events", "usage/services", "tasks?all=true", "events?limit=1000" })
         {
-            var text = await TextAsync(rig, $"/v1/{list}", dora, HttpStatusCode.OK);
+            var text = await GetTextAsync(rig, $"/v1/{list}", dora, HttpStatusCode.OK);
             Assert.DoesNotContain("backup", text, StringComparison.Ordinal);
             Assert.DoesNotContain("vault", text, StringComparison.Ordinal);
         }
 
         foreach (var path in new[] { "stacks/shop-backup", "services/vault", "services/shop-backup_vault", $"services/{theirs.Id}", $"services/{theirs.Id}/logs", "services/vault/usage", "tasks/vault.1", "volumes/shop-backup_d", "stacks/shop-backup/revisions" })
-            await TextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.NotFound);
-        await TextAsync(rig, "/v1/nodes", dora, HttpStatusCode.Forbidden);
-        await TextAsync(rig, "/v1/nodes/n1/usage", dora, HttpStatusCode.Forbidden);
-        await TextAsync(rig, "/v1/usage", dora, HttpStatusCode.Forbidden);
-        await TextAsync(rig, "/v1/services/web/usage", dora, HttpStatusCode.OK);
+            await GetTextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.NotFound);
+        await GetTextAsync(rig, "/v1/nodes", dora, HttpStatusCode.Forbidden);
+        await GetTextAsync(rig, "/v1/nodes/n1/usage", dora, HttpStatusCode.Forbidden);
+        await GetTextAsync(rig, "/v1/usage", dora, HttpStatusCode.Forbidden);
+        await GetTextAsync(rig, "/v1/services/web/usage", dora, HttpStatusCode.OK);
 
         using var own = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":2}""", ("Authorization", dora));
         Assert.Equal(HttpStatusCode.Accepted, own.StatusCode);
@@ -66,7 +66,7 @@ public sealed class UserTests
         Assert.Equal(new UserRoleHolder("dora", null, "oncall"), Assert.Single(roles[Role.Operator].Holders));
         Assert.Empty(roles[Role.Viewer].Holders);
         Assert.Equal(
-            ApiRoute.Of(rig).Where(r => r.Rule.Access is AccessLevel.Read or AccessLevel.Write).Select(r => $"{r}").Order(StringComparer.Ordinal),
+            ApiRoute.ListAll(rig).Where(r => r.Rule.Access is AccessLevel.Read or AccessLevel.Write).Select(r => $"{r}").Order(StringComparer.Ordinal),
             roles[Role.Deployer].Actions.Select(a => a.Route).Order(StringComparer.Ordinal));
         Assert.Equal(Role.Deployer, roles[Role.Admin].Actions.Single(a => a.Route == "PUT /v1/stacks/{name}").Since);
         Assert.DoesNotContain(roles[Role.Viewer].Actions, a => a.Route == "PUT /v1/stacks/{name}");
@@ -79,19 +79,19 @@ public sealed class UserTests
     public async Task A_name_means_what_its_caller_may_see_and_nothing_says_that_there_is_more()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         (await rig.DeployAsync("blog", "services: {web: {image: web:1}, vault: {image: web:1}}")).Dispose();
         await rig.WhenInServiceAsync("blog", 2);
         await rig.WhenThroughAsync();
         var dora = await TokenAsync(rig, "dora", "deployer:shop");
 
         foreach (var path in new[] { "services/web", "services/web/runs", "tasks/web.1", "tasks?service=web", "tasks?stack=shop&service=web", "usage/tasks?service=web", "services/web/usage", "deployments/shop" })
-            Assert.DoesNotContain("blog", await TextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.OK), StringComparison.Ordinal);
+            Assert.DoesNotContain("blog", await GetTextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.OK), StringComparison.Ordinal);
         using var own = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":2}""", ("Authorization", dora));
         Assert.Equal(HttpStatusCode.Accepted, own.StatusCode);
 
         // What there is and what there is not are told apart by nothing but the name.
-        var theirs = rig.Store.Current.ServicesOf("blog").First().Id.ToString();
+        var theirs = rig.Store.Current.GetServices("blog").First().Id.ToString();
         var nobodys = new string('a', theirs.Length);
         foreach (var (path, known, unknown) in new[]
         {
@@ -106,8 +106,8 @@ public sealed class UserTests
             ("networks/{0}", "blog_default", "nosuch"),
         })
         {
-            var found = await TextAsync(rig, $"/v1/{string.Format(CultureInfo.InvariantCulture, path, known)}", dora, HttpStatusCode.NotFound);
-            var missing = await TextAsync(rig, $"/v1/{string.Format(CultureInfo.InvariantCulture, path, unknown)}", dora, HttpStatusCode.NotFound);
+            var found = await GetTextAsync(rig, $"/v1/{string.Format(CultureInfo.InvariantCulture, path, known)}", dora, HttpStatusCode.NotFound);
+            var missing = await GetTextAsync(rig, $"/v1/{string.Format(CultureInfo.InvariantCulture, path, unknown)}", dora, HttpStatusCode.NotFound);
             Assert.Equal(missing, found.Replace(known, unknown, StringComparison.Ordinal));
         }
     }
@@ -152,12 +152,12 @@ public sealed class UserTests
     public async Task A_token_can_do_less_than_its_user_and_never_more()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         await TokenAsync(rig, "olga", "operator");
 
-        var reading = await TokenOfAsync(rig, "olga", new RoleGrant(Role.Viewer));
+        var reading = await CreateTokenAsync(rig, "olga", new RoleGrant(Role.Viewer));
         Assert.Equal(Role.Viewer, (await MeAsync(rig, reading)).Role);
-        var inShop = await TokenOfAsync(rig, "olga", new RoleGrant(Role.Admin, "shop"));
+        var inShop = await CreateTokenAsync(rig, "olga", new RoleGrant(Role.Admin, "shop"));
         var me = await MeAsync(rig, inShop);
         Assert.Null(me.Role);
         Assert.Equal(Role.Operator, me.Stacks["shop"]);
@@ -170,7 +170,7 @@ public sealed class UserTests
         var (ana, olga) = (await TokenAsync(rig, "ana", "admin"), ("Authorization", await TokenAsync(rig, "olga", "operator")));
         var theirs = rig.Store.Current.Credentials.Single(c => c.User == "ana").Id;
 
-        var listed = await TextAsync(rig, "/v1/credentials", olga.Item2, HttpStatusCode.OK);
+        var listed = await GetTextAsync(rig, "/v1/credentials", olga.Item2, HttpStatusCode.OK);
         using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{theirs}", null, olga);
         using var created = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"token","name":"mine","user":"ana"}""", olga);
 
@@ -212,7 +212,7 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         await TokenAsync(rig, "olga", "operator");
-        var limited = ("Authorization", await TokenOfAsync(rig, "olga", new RoleGrant(Role.Viewer)));
+        var limited = ("Authorization", await CreateTokenAsync(rig, "olga", new RoleGrant(Role.Viewer)));
         const string Wish = """{"kind":"token","name":"more"}""";
 
         using var more = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Wish, limited);
@@ -221,7 +221,7 @@ public sealed class UserTests
         using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{others}", null, limited);
         Assert.Equal(HttpStatusCode.Forbidden, revoked.StatusCode);
 
-        using var full = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Wish, ("Authorization", await TokenOfAsync(rig, "olga")));
+        using var full = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Wish, ("Authorization", await CreateTokenAsync(rig, "olga")));
         Assert.Equal(HttpStatusCode.OK, full.StatusCode);
         var own = rig.Store.Current.Credentials.Single(c => c.Roles.Count > 0).Id;
         using var ended = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{own}", null, limited);
@@ -232,7 +232,7 @@ public sealed class UserTests
     public async Task An_access_key_signs_each_request_once_and_for_its_body()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.DeployedAsync();
+        await rig.DeployShopAsync();
         await TokenAsync(rig, "ci", "deployer");
         using var made = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"accessKey","name":"ci","user":"ci"}""");
         Assert.True(EncodedCredential.TryParse((await ApiRig.ReadAsync(made, ApiJsonContext.Default.NewCredential)).Text, out var key));
@@ -255,7 +255,7 @@ public sealed class UserTests
         var seen = RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow());
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{seen with { Nonce = new string('0', 24) }}"));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{seen with { Time = seen.Time + 1 }}"));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, """{"replicas":9}""", $"{seen with { Body = RequestSignature.HashOf("""{"replicas":9}"""u8) }}"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, """{"replicas":9}""", $"{seen with { Body = RequestSignature.ComputeHash("""{"replicas":9}"""u8) }}"));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(6))));
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(Path, Body, $"{seen}"));
 
@@ -374,7 +374,7 @@ public sealed class UserTests
         Assert.Equal((HttpStatusCode.OK, expected), (changed.StatusCode, me.StatusCode));
     }
 
-    private static async Task<string> TextAsync(ApiRig rig, string path, string authorization, HttpStatusCode expected)
+    private static async Task<string> GetTextAsync(ApiRig rig, string path, string authorization, HttpStatusCode expected)
     {
         using var answer = await rig.SendAsync(HttpMethod.Get, path, null, ("Authorization", authorization));
         var text = await answer.Content.ReadAsStringAsync(Ct);
@@ -383,7 +383,7 @@ public sealed class UserTests
     }
 
     private static async Task<CallerItem> MeAsync(ApiRig rig, string authorization) =>
-        JsonSerializer.Deserialize(await TextAsync(rig, "/v1/me", authorization, HttpStatusCode.OK), ApiJsonContext.Default.CallerItem)!;
+        JsonSerializer.Deserialize(await GetTextAsync(rig, "/v1/me", authorization, HttpStatusCode.OK), ApiJsonContext.Default.CallerItem)!;
 
     private static Task<HttpResponseMessage> LogInAsync(ApiRig rig, LoginRequest request) =>
         rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(request, ApiJsonContext.Default.LoginRequest));
@@ -393,10 +393,10 @@ public sealed class UserTests
     {
         using var made = await rig.SendAsync(HttpMethod.Put, $"/v1/users/{user}", $$"""{"roles":["{{role}}"]}""");
         Assert.Equal(HttpStatusCode.OK, made.StatusCode);
-        return await TokenOfAsync(rig, user);
+        return await CreateTokenAsync(rig, user);
     }
 
-    private static async Task<string> TokenOfAsync(ApiRig rig, string user, params RoleGrant[] roles)
+    private static async Task<string> CreateTokenAsync(ApiRig rig, string user, params RoleGrant[] roles)
     {
         var request = new CreateCredentialRequest(CredentialKind.Token, "test", user, roles);
         using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest));

@@ -30,8 +30,8 @@ public sealed class WebhookTests
         using var repeated = await DeliverAsync(rig, key, Delivery);
 
         Assert.Equal(HttpStatusCode.Accepted, first.StatusCode);
-        Assert.Equal(await DeploymentOf(first), await DeploymentOf(repeated));
-        await rig.WhenAsync(state => state.ServicesOf("shop").Single().FileSpec.Container.ImageDigest == New);
+        Assert.Equal(await GetDeployment(first), await GetDeployment(repeated));
+        await rig.WhenAsync(state => state.GetServices("shop").Single().FileSpec.Container.ImageDigest == New);
         Assert.Equal("ci", rig.Store.Current.FindStack("shop")?.UpdatedBy);
 
         // Another delivery without a newer image changes nothing.
@@ -44,14 +44,14 @@ public sealed class WebhookTests
     {
         await using var rig = await StartAsync();
         var key = await KeyAsync(rig, "deployer:shop");
-        var signed = SignatureOf(key, Delivery);
+        var signed = ComputeSignature(key, Delivery);
 
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(key, Delivery, signature: null));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(key, Delivery + " ", signed));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(key with { Id = new CredentialId(RandomId.Parse("aaaaaaaaaaaaaaaa")) }, Delivery, signed));
         Assert.StartsWith("HTTP/1.1 413 ", await rig.SendRawAsync($"POST /v1/stacks/shop/redeploy?key={key.Id} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\nConnection: close\r\n\r\n"), StringComparison.Ordinal);
         var viewer = await KeyAsync(rig, "viewer:shop");
-        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(viewer, Delivery, SignatureOf(viewer, Delivery)));
+        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(viewer, Delivery, ComputeSignature(viewer, Delivery)));
 
         // Signed like this, a request can do nothing else.
         using var other = await rig.SendAsync(HttpMethod.Post, $"/v1/stacks/shop/stop?key={key.Id}", Delivery, ("X-Caller", "nobody"), ("X-Hub-Signature-256", signed));
@@ -64,13 +64,13 @@ public sealed class WebhookTests
         }
     }
 
-    private static string SignatureOf(EncodedCredential key, string body) =>
+    private static string ComputeSignature(EncodedCredential key, string body) =>
         $"sha256={Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{key}"), Encoding.UTF8.GetBytes(body)))}";
 
     private static Task<HttpResponseMessage> DeliverAsync(ApiRig rig, EncodedCredential key, string body, string? signature = null) =>
-        rig.SendAsync(HttpMethod.Post, $"/v1/stacks/shop/redeploy?key={key.Id}", body, ("X-Caller", "nobody"), ("X-Hub-Signature-256", signature ?? SignatureOf(key, body)));
+        rig.SendAsync(HttpMethod.Post, $"/v1/stacks/shop/redeploy?key={key.Id}", body, ("X-Caller", "nobody"), ("X-Hub-Signature-256", signature ?? ComputeSignature(key, body)));
 
-    private static async Task<DeploymentId?> DeploymentOf(HttpResponseMessage answer) => (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).DeploymentId;
+    private static async Task<DeploymentId?> GetDeployment(HttpResponseMessage answer) => (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).DeploymentId;
 
     private static async Task<EncodedCredential> KeyAsync(ApiRig rig, string role)
     {

@@ -35,7 +35,7 @@ public sealed class NodeAddressBlockAllocatorTests
 
         await DeployAsync(rig, "172.29.0.0/28", replicas: 14);
 
-        var problems = rig.State.Nodes.Select(n => Assert.Single(NodeAssignments.For(ClusterWideAssignments.Of(rig.State), n.Id).Networks).Problem);
+        var problems = rig.State.Nodes.Select(n => Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), n.Id).Networks).Problem);
         Assert.Matches(@"'shop_default'.* 172\.29\.0\.0/28 is full", string.Join('\n', problems));
     }
 
@@ -62,7 +62,7 @@ public sealed class NodeAddressBlockAllocatorTests
 
         // The first block has room for 30.
         await DeployAsync(rig, network, replicas: 62);
-        Assert.Equal("fd00:6::/123 fd00:6::20/123; fd00:6::40/123", string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Of(rig.State).Ipv6On(n.Id)))));
+        Assert.Equal("fd00:6::/123 fd00:6::20/123; fd00:6::40/123", string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Build(rig.State).GetIpv6Ranges(n.Id)))));
 
         var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(new StackSpec("blog", [], [network with { Name = "blog_default", Ipv6Subnet = "fd00:6::/112" }], [])));
         Assert.Contains("fd00:6::/64 of network 'shop_default'", refused.Reason, StringComparison.Ordinal);
@@ -87,12 +87,12 @@ public sealed class NodeAddressBlockAllocatorTests
 
     private static async Task ReportAddressAsync(ChangeRig rig, string node, string address)
     {
-        var task = Assert.Single(rig.State.TasksOn(rig.State.FindNode(node)!.Id));
+        var task = Assert.Single(rig.State.GetTasksOnNode(rig.State.FindNode(node)!.Id));
         await rig.Store.UpdateAsync(
             tx => tx.Put(task with { Observed = task.Observed with { Addresses = [new TaskAddress(Network, address)] } }), TestContext.Current.CancellationToken);
     }
 
     private static string BlocksIn(ChangeRig rig) => string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', rig.State.FindNetwork(Network)!.Blocks[n.Id])));
 
-    private static string LeadingTo(ChangeRig rig) => string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Of(rig.State).On(n.Id))));
+    private static string LeadingTo(ChangeRig rig) => string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Build(rig.State).GetRanges(n.Id))));
 }

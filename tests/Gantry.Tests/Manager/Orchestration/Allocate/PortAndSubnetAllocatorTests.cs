@@ -29,7 +29,7 @@ public sealed class PortAndSubnetAllocatorTests
 
         await rig.DeployAsync(Shop([new NetworkSpec("shop_default")], Web(network: "shop_default")));
 
-        var network = Assert.Single(NodeAssignments.For(ClusterWideAssignments.Of(rig.State), node).Networks);
+        var network = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), node).Networks);
         Assert.Null(network.Subnet);
         Assert.StartsWith("No free address range for network 'shop_default': address pool 10.128.0.0/18 has room for 1 nodes", network.Problem, StringComparison.Ordinal);
     }
@@ -53,7 +53,7 @@ public sealed class PortAndSubnetAllocatorTests
         await ChangeAsync(rig, id, n => n with { ForeignRanges = [] });
         Assert.Equal("10.128.1.0/25", Subnet());
 
-        string? Subnet() => Assert.Single(NodeAssignments.For(ClusterWideAssignments.Of(rig.State), id).Networks).Subnet;
+        string? Subnet() => Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), id).Networks).Subnet;
     }
 
     [Fact]
@@ -64,9 +64,9 @@ public sealed class PortAndSubnetAllocatorTests
         await rig.DeployAsync(Shop([new NetworkSpec("shop_default")], Web(network: "shop_default")));
 
         await ChangeAsync(rig, id, n => n with { ForeignRanges = ["10.128.0.0/9"], RefusedRanges = [new SubnetConflict("shop_default", "10.128.0.0/25")] });
-        var stuck = Assert.Single(NodeAssignments.For(ClusterWideAssignments.Of(rig.State), id).Networks);
+        var stuck = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), id).Networks);
         await ChangeAsync(rig, id, n => n with { ForeignRanges = [], RefusedRanges = [] });
-        var free = Assert.Single(NodeAssignments.For(ClusterWideAssignments.Of(rig.State), id).Networks);
+        var free = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), id).Networks);
 
         Assert.Equal("10.128.0.0/25", stuck.Subnet);
         Assert.StartsWith("No free address range for network 'shop_default'", stuck.Problem, StringComparison.Ordinal);
@@ -81,7 +81,7 @@ public sealed class PortAndSubnetAllocatorTests
 
         await rig.DeployAsync(Shop([new NetworkSpec("lan", External: true)], Web(network: "lan")));
 
-        var network = Assert.Single(NodeAssignments.For(ClusterWideAssignments.Of(rig.State), node).Networks);
+        var network = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), node).Networks);
         Assert.Null(network.Subnet);
         Assert.Null(network.Problem);
     }
@@ -92,12 +92,12 @@ public sealed class PortAndSubnetAllocatorTests
         await using var rig = await ChangeRig.OpenAsync();
         var node = await AddNodeAsync(rig, index: 0);
         await rig.DeployAsync(Shop([new NetworkSpec("shop_default")], Web(network: "shop_default")));
-        var before = Assert.Single(NodeAssignments.For(ClusterWideAssignments.Of(rig.State), node).Networks);
+        var before = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), node).Networks);
 
         var guest = Shop([new NetworkSpec("shop_default", External: true)], Web(network: "shop_default")) with { Name = "guest" };
         await rig.DeployAsync(guest);
 
-        var shared = Assert.Single(NodeAssignments.For(ClusterWideAssignments.Of(rig.State), node).Networks);
+        var shared = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), node).Networks);
         Assert.Equal(("shop", false, before.Subnet), (shared.Stack, shared.Spec.External, shared.Subnet));
         Assert.NotNull(shared.Subnet);
     }
@@ -129,17 +129,17 @@ public sealed class PortAndSubnetAllocatorTests
             return accepted;
         });
 
-        var task = Assert.Single(rig.State.TasksOf(rig.Service("web").Id));
+        var task = Assert.Single(rig.State.GetTasks(rig.Service("web").Id));
         Assert.Equal(DesiredTaskState.Ready, task.Desired);
-        var summary = TaskExplainer.Of(rig.State, task, ConvergedCluster.Now).Summary;
+        var summary = TaskExplainer.Explain(rig.State, task, ConvergedCluster.Now).Summary;
         Assert.Matches(NoPortValues, summary);
         Wording.Check(summary);
 
         await TakeAsync(rig, 30_001, 2_767);
         await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, rig.Service("web").Id, 1, ServiceEtagPrecondition.None));
 
-        Assert.Equal(30_000, rig.Service("web").Numbered(new PublishedPort(80)).Published);
-        Assert.Equal(DesiredTaskState.Running, Assert.Single(rig.State.TasksOf(rig.Service("web").Id)).Desired);
+        Assert.Equal(30_000, rig.Service("web").WithAllocatedPort(new PublishedPort(80)).Published);
+        Assert.Equal(DesiredTaskState.Running, Assert.Single(rig.State.GetTasks(rig.Service("web").Id)).Desired);
     }
 
     private static async Task ChangeAsync(ChangeRig rig, NodeId id, Func<Node, Node> change)
@@ -153,7 +153,7 @@ public sealed class PortAndSubnetAllocatorTests
     private static bool Take(Transaction tx, int first, int count)
     {
         var spec = new ServiceSpec("ports", new ContainerSpec("web:1")) { Replicas = 0, Ports = [.. Enumerable.Range(first, count).Select(p => new PublishedPort(80, p))] };
-        tx.Put(new Service(IdGenerator.Seeded(5).NextService(), "all", spec, ServiceOverrides.None, 1, ConvergedCluster.Now, ConvergedCluster.Now));
+        tx.Put(new Service(IdGenerator.CreateSeeded(5).CreateServiceId(), "all", spec, ServiceOverrides.None, 1, ConvergedCluster.Now, ConvergedCluster.Now));
         return true;
     }
 
@@ -172,7 +172,7 @@ public sealed class PortAndSubnetAllocatorTests
             tx =>
             {
                 var node = new Node(
-                    IdGenerator.Seeded(3).NextNode(), "n1", NodeState.Ready, NodeAvailability.Active, "10.0.0.1", facts, index, ConvergedCluster.Now);
+                    IdGenerator.CreateSeeded(3).CreateNodeId(), "n1", NodeState.Ready, NodeAvailability.Active, "10.0.0.1", facts, index, ConvergedCluster.Now);
                 tx.Put(node);
                 tx.Put(tx.State.Settings with { AddressPool = pool });
                 return node.Id;

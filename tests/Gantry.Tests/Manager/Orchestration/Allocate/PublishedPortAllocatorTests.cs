@@ -80,7 +80,7 @@ public sealed class PublishedPortAllocatorTests
     {
         var port = new PublishedPort(443, 443, Mode: PublishMode.Host);
 
-        Assert.Null(PublishedPortAllocator.Conflict(new("blog_web", port), [new("shop_web", port)]));
+        Assert.Null(PublishedPortAllocator.FindConflict(new("blog_web", port), [new("shop_web", port)]));
     }
 
     [Fact]
@@ -88,15 +88,15 @@ public sealed class PublishedPortAllocatorTests
     {
         var claim = new PortClaim("shop_web", new PublishedPort(443, 443));
 
-        Assert.Matches("443/tcp .*twice .*'shop_web'", PublishedPortAllocator.Conflict(claim, [claim, claim]));
-        Assert.Null(PublishedPortAllocator.Conflict(claim, [claim]));
+        Assert.Matches("443/tcp .*twice .*'shop_web'", PublishedPortAllocator.FindConflict(claim, [claim, claim]));
+        Assert.Null(PublishedPortAllocator.FindConflict(claim, [claim]));
     }
 
     private static string? Conflict(string? owned, string? claimed, string protocol, PublishMode mode)
     {
         var owner = new PortClaim("shop_web", new PublishedPort(443, 443, HostIp: owned));
         var claim = new PortClaim("blog_web", new PublishedPort(443, 443, protocol, mode, claimed));
-        return PublishedPortAllocator.Conflict(claim, [owner, claim]);
+        return PublishedPortAllocator.FindConflict(claim, [owner, claim]);
     }
 
     private static int Chosen(PortAllocation choice) => Assert.IsType<PortAllocation.AllocatedPort>(choice).Published;

@@ -13,7 +13,7 @@ public sealed class ServiceVirtualAddressAllocatorTests
 
     public ServiceVirtualAddressAllocatorTests()
     {
-        _tx.Put(new ClusterSettings(new SampleObjects().Ids.NextCluster(), SampleObjects.Time));
+        _tx.Put(new ClusterSettings(new SampleObjects().Ids.CreateClusterId(), SampleObjects.Time));
         _tx.Put(SampleObjects.Network("shop_default"));
     }
 
@@ -23,12 +23,12 @@ public sealed class ServiceVirtualAddressAllocatorTests
         var (web, db) = (Add("web"), Add("db"));
 
         ServiceVirtualAddressAllocator.Assign(_tx, [web.Id, db.Id]);
-        var first = (AddressOf(web), AddressOf(db));
+        var first = (GetAddress(web), GetAddress(db));
         ServiceVirtualAddressAllocator.Assign(_tx, [web.Id, db.Id]);
 
         Assert.NotEqual(first.Item1, first.Item2);
         Assert.StartsWith("10.255.", first.Item1, StringComparison.Ordinal);
-        Assert.Equal(first, (AddressOf(web), AddressOf(db)));
+        Assert.Equal(first, (GetAddress(web), GetAddress(db)));
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ServiceVirtualAddressAllocatorTests
         _tx.Put(given with { FileSpec = given.FileSpec with { EndpointMode = EndpointMode.Dnsrr } });
         ServiceVirtualAddressAllocator.Assign(_tx, [web.Id]);
 
-        Assert.Null(AddressOf(web));
+        Assert.Null(GetAddress(web));
     }
 
     [Fact]
@@ -52,10 +52,10 @@ public sealed class ServiceVirtualAddressAllocatorTests
 
         ServiceVirtualAddressAllocator.Assign(_tx, [web.Id]);
 
-        Assert.Null(AddressOf(web));
+        Assert.Null(GetAddress(web));
     }
 
-    private string? AddressOf(Service service) => _tx.State.Find(service.Id)?.VirtualAddresses.GetValueOrDefault("shop_default");
+    private string? GetAddress(Service service) => _tx.State.Find(service.Id)?.VirtualAddresses.GetValueOrDefault("shop_default");
 
     private Service Add(string name)
     {

@@ -9,14 +9,14 @@ public sealed class SubnetPoolTests
     [InlineData(1, "10.128.64.0/25")]
     [InlineData(510, "10.255.128.0/25")]
     public void A_node_begins_at_its_own_part_of_the_pool(int nodeIndex, string subnet) =>
-        Assert.Equal(new SubnetAllocation.AllocatedSubnet(subnet), new SubnetPool().Next(nodeIndex, "shop_default", []));
+        Assert.Equal(new SubnetAllocation.AllocatedSubnet(subnet), new SubnetPool().Allocate(nodeIndex, "shop_default", []));
 
     [Fact]
     public void Gives_the_lowest_that_is_free()
     {
         string[] taken = ["10.128.0.0/25", "10.128.1.0/25", "10.128.64.0/25"];
 
-        Assert.Equal(new SubnetAllocation.AllocatedSubnet("10.128.0.128/25"), new SubnetPool().Next(0, "shop_default", taken));
+        Assert.Equal(new SubnetAllocation.AllocatedSubnet("10.128.0.128/25"), new SubnetPool().Allocate(0, "shop_default", taken));
     }
 
     [Fact]
@@ -25,18 +25,18 @@ public sealed class SubnetPoolTests
         var pool = new SubnetPool();
         var taken = new List<string>();
         for (var i = 0; i < 127; i++)
-            taken.Add(Assert.IsType<SubnetAllocation.AllocatedSubnet>(pool.Next(3, "shop_default", taken)).Subnet);
+            taken.Add(Assert.IsType<SubnetAllocation.AllocatedSubnet>(pool.Allocate(3, "shop_default", taken)).Subnet);
 
         Assert.Equal(127, taken.Distinct().Count());
         Assert.Equal("10.128.255.0/25", taken[^1]);
-        var exhausted = Assert.IsType<SubnetAllocation.Exhausted>(pool.Next(3, "shop_default", taken));
+        var exhausted = Assert.IsType<SubnetAllocation.Exhausted>(pool.Allocate(3, "shop_default", taken));
         Assert.Contains("'shop_default': 10.128.192.0/18 has 127 ranges of /25, 127 in use and 0 overlapping", exhausted.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_node_beyond_the_pool_is_told_how_many_it_has_room_for()
     {
-        var exhausted = Assert.IsType<SubnetAllocation.Exhausted>(new SubnetPool().Next(511, "shop_default", []));
+        var exhausted = Assert.IsType<SubnetAllocation.Exhausted>(new SubnetPool().Allocate(511, "shop_default", []));
 
         Assert.Contains("has room for 511 nodes", exhausted.Reason, StringComparison.Ordinal);
         Assert.Contains("number 512", exhausted.Reason, StringComparison.Ordinal);
@@ -52,7 +52,7 @@ public sealed class SubnetPoolTests
     [InlineData("fd00::/8", "10.128.0.0/25")]
     public void Ranges_that_others_use_are_never_given(string foreign, string? subnet)
     {
-        var choice = new SubnetPool(foreign: [foreign]).Next(0, "shop_default", []);
+        var choice = new SubnetPool(foreign: [foreign]).Allocate(0, "shop_default", []);
 
         Assert.Equal(subnet, (choice as SubnetAllocation.AllocatedSubnet)?.Subnet);
     }
@@ -61,12 +61,12 @@ public sealed class SubnetPoolTests
     public void A_range_that_a_file_took_inside_the_pool_is_passed_over() =>
         Assert.Equal(
             new SubnetAllocation.AllocatedSubnet("10.128.4.0/25"),
-            new SubnetPool().Next(0, "shop_default", ["10.128.0.0/22"]));
+            new SubnetPool().Allocate(0, "shop_default", ["10.128.0.0/22"]));
 
     [Fact]
     public void Usage_counts_used_and_blocked_and_free()
     {
-        var usage = new SubnetPool(foreign: ["10.128.2.0/24"]).Usage(0, ["10.128.0.0/25", "10.128.5.0/24", "10.200.0.0/24"]);
+        var usage = new SubnetPool(foreign: ["10.128.2.0/24"]).GetUsage(0, ["10.128.0.0/25", "10.128.5.0/24", "10.200.0.0/24"]);
 
         Assert.Equal(new NodeAddressRangeUtilization("10.128.0.0/18", Used: 3, Blocked: 2, Total: 127), usage);
         Assert.Equal(122, usage.Free);
@@ -78,7 +78,7 @@ public sealed class SubnetPoolTests
         var pool = new SubnetPool("172.20.0.0/16", nodePrefix: 20, networkPrefix: 24);
 
         Assert.Equal((15, 15), (pool.MostNodes, pool.SubnetsPerNode));
-        Assert.Equal(new SubnetAllocation.AllocatedSubnet("172.20.32.0/24"), pool.Next(2, "shop_default", []));
+        Assert.Equal(new SubnetAllocation.AllocatedSubnet("172.20.32.0/24"), pool.Allocate(2, "shop_default", []));
     }
 
     [Theory]
@@ -98,7 +98,7 @@ public sealed class SubnetPoolTests
     [InlineData("172.30.0.1/24", "CIDR")]
     public void A_subnet_from_a_file_is_checked(string subnet, string? obstacle)
     {
-        var reason = new SubnetPool(foreign: ["192.168.0.0/16"]).Refuse(subnet, ["10.128.0.128/25"]);
+        var reason = new SubnetPool(foreign: ["192.168.0.0/16"]).ValidateSubnet(subnet, ["10.128.0.128/25"]);
 
         if (obstacle is null)
         {

@@ -25,7 +25,7 @@ public sealed class EndpointsTests
 
     public EndpointsTests()
     {
-        _tx.Put(new ClusterSettings(new SampleObjects().Ids.NextCluster(), SampleObjects.Time));
+        _tx.Put(new ClusterSettings(new SampleObjects().Ids.CreateClusterId(), SampleObjects.Time));
         _node = _samples.Node("n1");
         _tx.Put(_node);
         var made = _samples.Service("web");
@@ -94,7 +94,7 @@ public sealed class EndpointsTests
 
         Assert.Equal(["10.128.0.3"], Backends());
         Assert.Equal(["10.128.0.3"], Answers(Front).Replicas.Select(r => r.Address));
-        Assert.Equal("degraded", ServiceExplainer.Of(_tx.State, _service, SampleObjects.Time).Explanation.State);
+        Assert.Equal("degraded", ServiceExplainer.Explain(_tx.State, _service, SampleObjects.Time).Explanation.State);
     }
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class EndpointsTests
         var other = _samples.Service("other");
         _tx.Put(isNeeded ? other with { FileSpec = other.FileSpec with { Ports = _service.FileSpec.Ports } } : other);
 
-        var route = Assert.Single(RoutesOf(_node));
+        var route = Assert.Single(GetRoutes(_node));
 
         Assert.Equal((8080, isNeeded ? "other" : "web"), (route.Published, route.Service));
     }
@@ -166,13 +166,13 @@ public sealed class EndpointsTests
         });
 
         Assert.Equal(["www", "shop", "my-web"], Answers(Front).Aliases);
-        Assert.Equal(["my-web", "site"], NetworkServiceAddresses.Of(_tx.State).On(Back).Single(s => s.Service == "web").Aliases);
+        Assert.Equal(["my-web", "site"], NetworkServiceAddresses.Build(_tx.State).GetEndpoints(Back).Single(s => s.Service == "web").Aliases);
     }
 
     [Fact]
     public void A_published_port_is_known_while_nobody_answers_it()
     {
-        var route = Assert.Single(RoutesOf(_node));
+        var route = Assert.Single(GetRoutes(_node));
 
         Assert.Equal(("shop", "web", 8080, "tcp"), (route.Stack, route.Service, route.Published, route.Protocol));
         Assert.Empty(route.Backends);
@@ -186,8 +186,8 @@ public sealed class EndpointsTests
         Replica(1, "10.128.0.2");
         _tx.Put(Replica(2, "10.128.64.2") with { NodeId = other.Id });
 
-        Assert.Equal([new("10.128.0.2", 80), new("10.128.64.2", 80, IsRemote: true)], Assert.Single(RoutesOf(_node)).Backends);
-        Assert.Equal([new("10.128.0.2", 80, IsRemote: true), new("10.128.64.2", 80)], Assert.Single(RoutesOf(other)).Backends);
+        Assert.Equal([new("10.128.0.2", 80), new("10.128.64.2", 80, IsRemote: true)], Assert.Single(GetRoutes(_node)).Backends);
+        Assert.Equal([new("10.128.0.2", 80, IsRemote: true), new("10.128.64.2", 80)], Assert.Single(GetRoutes(other)).Backends);
     }
 
     [Fact]
@@ -199,8 +199,8 @@ public sealed class EndpointsTests
         _tx.Put(Replica(2, "10.128.64.2") with { NodeId = other.Id });
         _tx.Put(other with { State = NodeState.Suspected });
 
-        Assert.Equal([new("172.30.0.2", 80)], Assert.Single(RoutesOf(_node)).Backends);
-        Assert.Equal([new("10.128.64.2", 80)], Assert.Single(RoutesOf(other)).Backends);
+        Assert.Equal([new("172.30.0.2", 80)], Assert.Single(GetRoutes(_node)).Backends);
+        Assert.Equal([new("10.128.64.2", 80)], Assert.Single(GetRoutes(other)).Backends);
     }
 
     [Theory]
@@ -212,7 +212,7 @@ public sealed class EndpointsTests
 
         _tx.Put(_service with { IsStopped = isStopped, IsRemoved = isRemoved });
 
-        Assert.Empty(RoutesOf(_node));
+        Assert.Empty(GetRoutes(_node));
     }
 
     [Fact]
@@ -234,7 +234,7 @@ public sealed class EndpointsTests
     {
         Replica(1, "10.128.0.2");
 
-        Assert.Empty(NetworkServiceAddresses.Of(_tx.State).On("shop_other"));
+        Assert.Empty(NetworkServiceAddresses.Build(_tx.State).GetEndpoints("shop_other"));
     }
 
     [Fact]
@@ -251,18 +251,18 @@ public sealed class EndpointsTests
         var other = _samples.Service("other");
         _tx.Put(other with { FileSpec = other.FileSpec with { Container = other.FileSpec.Container with { Networks = [new NetworkAttachment(Back, [])] } } });
         var task = Replica(1, "10.128.0.2");
-        var before = NetworkServiceAddresses.Of(_tx.State);
+        var before = NetworkServiceAddresses.Build(_tx.State);
 
         Replica(2, "10.128.0.3", TaskState.Preparing);
         _tx.Put(_node with { Usage = new NodeResourceUsage(0.5, 0) });
-        var unchanged = NetworkServiceAddresses.Of(_tx.State, before);
+        var unchanged = NetworkServiceAddresses.Build(_tx.State, before);
         _tx.Put(task with { Desired = DesiredTaskState.Shutdown });
-        var changed = NetworkServiceAddresses.Of(_tx.State, unchanged);
+        var changed = NetworkServiceAddresses.Build(_tx.State, unchanged);
 
-        Assert.Same(before.On(Front), unchanged.On(Front));
-        Assert.NotSame(before.On(Front), changed.On(Front));
-        Assert.Same(before.On(Back), changed.On(Back));
-        Assert.Empty(changed.On(Front)[0].Replicas);
+        Assert.Same(before.GetEndpoints(Front), unchanged.GetEndpoints(Front));
+        Assert.NotSame(before.GetEndpoints(Front), changed.GetEndpoints(Front));
+        Assert.Same(before.GetEndpoints(Back), changed.GetEndpoints(Back));
+        Assert.Empty(changed.GetEndpoints(Front)[0].Replicas);
     }
 
     [Theory]
@@ -284,17 +284,17 @@ public sealed class EndpointsTests
     {
         Replica(1, "10.128.0.2");
         var other = AddReplicaOnOtherNode(2);
-        var before = NetworkServiceAddresses.Of(_tx.State);
+        var before = NetworkServiceAddresses.Build(_tx.State);
 
         _tx.Put(_node with { State = state });
-        var silent = NetworkServiceAddresses.Of(_tx.State, before);
-        var backends = Assert.Single(RoutesOf(other)).Backends;
+        var silent = NetworkServiceAddresses.Build(_tx.State, before);
+        var backends = Assert.Single(GetRoutes(other)).Backends;
         _tx.Put(_node);
-        var back = NetworkServiceAddresses.Of(_tx.State, silent);
+        var back = NetworkServiceAddresses.Build(_tx.State, silent);
 
-        Assert.Equal(["10.128.64.2"], silent.On(Front)[0].Replicas.Select(r => r.Address));
+        Assert.Equal(["10.128.64.2"], silent.GetEndpoints(Front)[0].Replicas.Select(r => r.Address));
         Assert.Equal(["10.128.64.2"], backends.Select(b => b.Address));
-        Assert.Equal(["10.128.0.2", "10.128.64.2"], back.On(Front)[0].Replicas.Select(r => r.Address));
+        Assert.Equal(["10.128.0.2", "10.128.64.2"], back.GetEndpoints(Front)[0].Replicas.Select(r => r.Address));
     }
 
     [Theory]
@@ -312,7 +312,7 @@ public sealed class EndpointsTests
         _tx.Put(_node with { State = state });
 
         Assert.Equal(["10.128.0.2"], Answers(Front).Replicas.Select(r => r.Address));
-        Assert.Equal([new("10.128.0.2", 80, IsRemote: true)], Assert.Single(RoutesOf(other)).Backends);
+        Assert.Equal([new("10.128.0.2", 80, IsRemote: true)], Assert.Single(GetRoutes(other)).Backends);
     }
 
     [Fact]
@@ -324,7 +324,7 @@ public sealed class EndpointsTests
         var other = AddReplicaOnOtherNode(1, TaskHealth.Starting);
 
         Assert.Empty(Answers(Front).Replicas);
-        Assert.Empty(Assert.Single(RoutesOf(other)).Backends);
+        Assert.Empty(Assert.Single(GetRoutes(other)).Backends);
     }
 
     [Fact]
@@ -332,12 +332,12 @@ public sealed class EndpointsTests
     {
         Replica(1, "10.128.0.2");
         _tx.Put(_node with { State = NodeState.Down });
-        var silent = NetworkServiceAddresses.Of(_tx.State);
+        var silent = NetworkServiceAddresses.Build(_tx.State);
 
         _tx.Put(_node with { State = NodeState.EngineDown, HasUnseenTasks = true });
 
-        Assert.Single(silent.On(Front)[0].Replicas);
-        Assert.Empty(NetworkServiceAddresses.Of(_tx.State, silent).On(Front)[0].Replicas);
+        Assert.Single(silent.GetEndpoints(Front)[0].Replicas);
+        Assert.Empty(NetworkServiceAddresses.Build(_tx.State, silent).GetEndpoints(Front)[0].Replicas);
     }
 
     [Theory]
@@ -364,11 +364,11 @@ public sealed class EndpointsTests
         return other;
     }
 
-    private List<string> Backends() => [.. Assert.Single(RoutesOf(_node)).Backends.Select(b => b.Address)];
+    private List<string> Backends() => [.. Assert.Single(GetRoutes(_node)).Backends.Select(b => b.Address)];
 
-    private IReadOnlyList<AssignedPortRoute> RoutesOf(Node node) => PublishedPortRoutes.Of(_tx.State, ServiceEndpoints.Of(_tx.State, DnsPublishedNodes.In(_tx.State, before: null))).For(node.Id);
+    private IReadOnlyList<AssignedPortRoute> GetRoutes(Node node) => PublishedPortRoutes.Build(_tx.State, ServiceEndpoints.Build(_tx.State, DnsPublishedNodes.Build(_tx.State, before: null))).GetForNode(node.Id);
 
-    private ServiceNetworkEndpoints Answers(string network) => Assert.Single(NetworkServiceAddresses.Of(_tx.State).On(network));
+    private ServiceNetworkEndpoints Answers(string network) => Assert.Single(NetworkServiceAddresses.Build(_tx.State).GetEndpoints(network));
 
     private ServiceTask Replica(
         int slot, string address, TaskState state = TaskState.Running, TaskHealth health = TaskHealth.None, DesiredTaskState desired = DesiredTaskState.Running)

@@ -20,7 +20,7 @@ public sealed class NodeIngressConfigsTests
 
     public NodeIngressConfigsTests()
     {
-        _tx.Put(new ClusterSettings(new SampleObjects().Ids.NextCluster(), SampleObjects.Time));
+        _tx.Put(new ClusterSettings(new SampleObjects().Ids.CreateClusterId(), SampleObjects.Time));
         _node = _samples.Node("n1");
         _tx.Put(_node);
         var made = _samples.Service("web");
@@ -56,10 +56,10 @@ public sealed class NodeIngressConfigsTests
         Assert.Empty(Config().Services);
     }
 
-    private IngressConfig Config() => Routes().For(_node.Id);
+    private IngressConfig Config() => Routes().GetForNode(_node.Id);
 
     private NodeIngressConfigs Routes(NodeIngressConfigs? before = null) =>
-        NodeIngressConfigs.Of(_tx.State, _endpoints = ServiceEndpoints.Of(_tx.State, DnsPublishedNodes.In(_tx.State, before: null), _endpoints), before);
+        NodeIngressConfigs.Build(_tx.State, _endpoints = ServiceEndpoints.Build(_tx.State, DnsPublishedNodes.Build(_tx.State, before: null), _endpoints), before);
 
     private void Replica(int slot, string address, TaskHealth health)
     {

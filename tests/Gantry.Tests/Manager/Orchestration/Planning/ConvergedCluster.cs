@@ -21,7 +21,7 @@ internal sealed class ConvergedCluster(StateStore store, IdGenerator ids, Random
 
     public static async Task<ConvergedCluster> OpenAsync(int seed, CancellationToken ct, CommitSizeLimits? limits = null)
     {
-        var ids = IdGenerator.Seeded(seed);
+        var ids = IdGenerator.CreateSeeded(seed);
         var store = await StateStore.OpenAsync(new MemoryBackend(limits), ids, TimeProvider.System, NullLogger<StateStore>.Instance, ct);
         return new ConvergedCluster(store, ids, new Random(seed));
     }
@@ -75,14 +75,14 @@ internal sealed class ConvergedCluster(StateStore store, IdGenerator ids, Random
     }
 
     /// <summary>Node by slot of the newest task that is wanted there.</summary>
-    public static SortedDictionary<string, string> Placed(Snapshot state, string stack)
+    public static SortedDictionary<string, string> GetPlacements(Snapshot state, string stack)
     {
         var nodes = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var task in state.ServicesOf(stack).SelectMany(s => state.TasksOf(s.Id)).Where(t => t.IsLive).OrderBy(t => t.Revision))
-            nodes[task.Slot > 0 ? task.Name : $"{task.Service} on {NameOf(state, task)}"] = task.State < TaskState.Assigned ? "nowhere" : NameOf(state, task);
+        foreach (var task in state.GetServices(stack).SelectMany(s => state.GetTasks(s.Id)).Where(t => t.IsLive).OrderBy(t => t.Revision))
+            nodes[task.Slot > 0 ? task.Name : $"{task.Service} on {GetName(state, task)}"] = task.State < TaskState.Assigned ? "nowhere" : GetName(state, task);
         return nodes;
     }
 
-    private static string NameOf(Snapshot state, ServiceTask task) =>
+    private static string GetName(Snapshot state, ServiceTask task) =>
         task.NodeId is { } id ? state.Find(id)?.Name ?? "gone" : "nowhere";
 }

@@ -37,7 +37,7 @@ public sealed class EngineErrorAdvisorTests
     {
         var message = $"Docker could not start container 'shop_web.1': {words} (400).";
 
-        var (fix, summary) = Explained(new ObservedTaskStatus(TaskState.Failed, default, message) { ContainerId = "c" });
+        var (fix, summary) = Explain(new ObservedTaskStatus(TaskState.Failed, default, message) { ContainerId = "c" });
 
         Assert.Contains(advice, fix, StringComparison.Ordinal);
         Wording.Check(fix);
@@ -49,10 +49,10 @@ public sealed class EngineErrorAdvisorTests
     {
         var ended = new ObservedTaskStatus(TaskState.Failed, default, "Exited with code 1: unknown capability.") { ContainerId = "c", StartedAt = default(DateTimeOffset), ExitCode = 1 };
 
-        Assert.StartsWith("Check the logs: gantry logs ", Explained(ended).Fix, StringComparison.Ordinal);
+        Assert.StartsWith("Check the logs: gantry logs ", Explain(ended).Fix, StringComparison.Ordinal);
     }
 
-    private static (string Fix, string Summary) Explained(ObservedTaskStatus how)
+    private static (string Fix, string Summary) Explain(ObservedTaskStatus how)
     {
         var samples = new SampleObjects();
         var (node, service) = (samples.Node("n1"), samples.Service("web"));
@@ -62,7 +62,7 @@ public sealed class EngineErrorAdvisorTests
         tx.Put(service);
         tx.Put(SampleObjects.Revision(service.Id, 1));
         tx.Put(task);
-        var explanation = TaskExplainer.Of(tx.State, task, default);
+        var explanation = TaskExplainer.Explain(tx.State, task, default);
         return (explanation.Fix ?? "", explanation.Summary);
     }
 }

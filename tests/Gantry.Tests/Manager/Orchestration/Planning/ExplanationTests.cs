@@ -86,7 +86,7 @@ public sealed class ExplanationTests
         await using var cluster = await ClusterAsync(new ContainerSpec("r.example/web:1") { PullPolicy = policy });
         var observed = new ObservedTaskStatus(TaskState.Preparing, Now.AddSeconds(-40), "Pulling r.example/web:1: 9 of 38 MiB.") { PullingSince = Now.AddMinutes(-4) };
 
-        var explanation = TaskExplainer.Of(cluster.Store.Current, cluster.Store.Current.Tasks.Single() with { Observed = observed }, Now);
+        var explanation = TaskExplainer.Explain(cluster.Store.Current, cluster.Store.Current.Tasks.Single() with { Observed = observed }, Now);
 
         Assert.Matches($"n1 .* {Now.AddMinutes(-4):HH:mm:ss} UTC.* 9 of 38 MiB", explanation.Summary);
         Wording.Check(explanation.Summary, "summary");
@@ -157,7 +157,7 @@ public sealed class ExplanationTests
         var state = cluster.Store.Current;
         var task = state.Tasks.Single(t => state.Find(t.NodeId!.Value)!.Name == "n2");
 
-        var nodes = TaskExplainer.Of(state, task, Now).Nodes;
+        var nodes = TaskExplainer.Explain(state, task, Now).Nodes;
 
         Assert.Equal(["n2", "n1", "n3", "n4"], nodes.Select(n => n.Node));
         Assert.Equal(["n2"], nodes.Where(n => n.HasTask).Select(n => n.Node));
@@ -185,8 +185,8 @@ public sealed class ExplanationTests
             },
             ct);
 
-        var explanation = TaskExplainer.Of(cluster.Store.Current, cluster.Store.Current.Tasks.Single(), Now);
-        var shown = TaskItemMapper.Of(cluster.Store.Current, cluster.Store.Current.Tasks.Single());
+        var explanation = TaskExplainer.Explain(cluster.Store.Current, cluster.Store.Current.Tasks.Single(), Now);
+        var shown = TaskItemMapper.ToItem(cluster.Store.Current, cluster.Store.Current.Tasks.Single());
 
         Assert.Equal(state, explanation.State);
         Assert.Matches($"{state}.* n1 .* 00:00:00 UTC: out of reach", explanation.Summary);
@@ -198,7 +198,7 @@ public sealed class ExplanationTests
     private static Explanation Explain(ConvergedCluster cluster)
     {
         var state = cluster.Store.Current;
-        return ServiceExplainer.Of(state, state.FindService("shop", "web")!, Now).Explanation;
+        return ServiceExplainer.Explain(state, state.FindService("shop", "web")!, Now).Explanation;
     }
 
     private static async Task<ConvergedCluster> ClusterAsync(ContainerSpec container)
@@ -228,7 +228,7 @@ public sealed class ExplanationTests
     }
 
     private static Node Node(string name = "n1", params string[] labels) => new(
-        IdGenerator.Seeded(5 + name[^1]).NextNode(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1",
+        IdGenerator.CreateSeeded(5 + name[^1]).CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1",
         ReportedNodeProperties.Unknown with { Os = "linux", Architecture = "amd64", Cpus = 4, MemoryBytes = 4L << 30 }, 0, Now)
     {
         Labels = labels.Select(l => l.Split('=')).ToDictionary(l => l[0], l => l[1]),

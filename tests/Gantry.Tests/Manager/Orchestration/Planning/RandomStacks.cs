@@ -16,7 +16,7 @@ internal sealed class RandomStacks(Random chance, IdGenerator ids)
     public List<Node> Nodes() =>
     [
         .. Enumerable.Range(1, chance.Next(1, 7)).Select(i => new Node(
-            ids.NextNode(),
+            ids.CreateNodeId(),
             $"n{i}",
             NodeState.Ready,
             chance.Next(10) == 0 ? NodeAvailability.Pause : NodeAvailability.Active,
@@ -37,13 +37,13 @@ internal sealed class RandomStacks(Random chance, IdGenerator ids)
         [new VolumeSpec($"{name}_data")]);
 
     /// <summary>The same stack with some of it changed, added and left out.</summary>
-    public StackSpec Changed(StackSpec stack)
+    public StackSpec Mutate(StackSpec stack)
     {
         var services = stack.Services.Where(_ => chance.Next(6) > 0).Select(s => chance.Next(3) switch
         {
             0 => s,
             1 => s with { Replicas = chance.Next(0, 6) },
-            _ => s with { Container = s.Container with { Image = $"app:{chance.Next(2, 5)}", Reservation = Reserved() } },
+            _ => s with { Container = s.Container with { Image = $"app:{chance.Next(2, 5)}", Reservation = PickReservation() } },
         }).ToList();
         if (chance.Next(3) == 0)
             services.Add(Service(stack.Name, "added"));
@@ -54,7 +54,7 @@ internal sealed class RandomStacks(Random chance, IdGenerator ids)
     {
         var container = new ContainerSpec("app:1")
         {
-            Reservation = Reserved(),
+            Reservation = PickReservation(),
             Networks = [new NetworkAttachment($"{stack}_default", [])],
             Mounts = chance.Next(6) == 0 ? [new Mount(MountType.Volume, $"{stack}_data", "/data")] : [],
             HealthCheck = chance.Next(3) == 0 ? new HealthCheck(["CMD", "true"]) : null,
@@ -70,7 +70,7 @@ internal sealed class RandomStacks(Random chance, IdGenerator ids)
         };
     }
 
-    private ComputeResources Reserved() => chance.Next(2) == 0
+    private ComputeResources PickReservation() => chance.Next(2) == 0
         ? ComputeResources.None
         : new ComputeResources(chance.Next(1, 9) * (Core / 4), chance.Next(1, 9) * 128 * Mebibyte);
 }

@@ -38,7 +38,7 @@ public sealed class RebalancePlanTests
         }
 
         var after = cluster.Store.Current;
-        Assert.Empty(Kept(before).Except(Kept(after)));
+        Assert.Empty(GetUnmovedTasks(before).Except(GetUnmovedTasks(after)));
 
         // What waited for room may have got some.
         Assert.True(Live(after).Count() >= Live(before).Count());
@@ -64,21 +64,21 @@ public sealed class RebalancePlanTests
         var first = Plan(cluster.Store.Current).Moves[0];
         await cluster.Store.UpdateAsync(tx => tx.Put(first.Task with { Move = new TaskMove(first.To.Id, ConvergedCluster.Now) }), Ct);
 
-        var (one, two) = (PlanOf(1), PlanOf(2));
+        var (one, two) = (CreatePlan(1), CreatePlan(2));
 
         Assert.Equal(first.Task.Name, Assert.Single(one.UnderWay).Task.Name);
         Assert.Empty(one.Moves);
         Assert.NotEqual(first.Task.ServiceId, Assert.Single(two.Moves).Task.ServiceId);
 
-        RebalancePlan PlanOf(int most) => RebalancePlan.For(cluster.Store.Current, most, perService: 1, ConvergedCluster.Now);
+        RebalancePlan CreatePlan(int most) => RebalancePlan.Create(cluster.Store.Current, most, perService: 1, ConvergedCluster.Now);
     }
 
     private static RebalancePlan Plan(Snapshot state) =>
-        RebalancePlan.For(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, ConvergedCluster.Now);
+        RebalancePlan.Create(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, ConvergedCluster.Now);
 
     private static IEnumerable<ServiceTask> Live(Snapshot state) => state.Tasks.Where(t => t.IsInService);
 
-    private static IEnumerable<string> Kept(Snapshot state) =>
+    private static IEnumerable<string> GetUnmovedTasks(Snapshot state) =>
         from task in Live(state)
         let service = state.Find(task.ServiceId)
         where service.Spec.Mode == ServiceMode.Global || service.Spec.Container.Mounts.Count > 0
@@ -88,7 +88,7 @@ public sealed class RebalancePlanTests
     private static async Task<ConvergedCluster> UnevenAsync(int seed)
     {
         var cluster = await ConvergedCluster.OpenAsync(seed, Ct);
-        var stacks = new RandomStacks(new Random(seed), IdGenerator.Seeded(seed + 1_000_000));
+        var stacks = new RandomStacks(new Random(seed), IdGenerator.CreateSeeded(seed + 1_000_000));
         var nodes = stacks.Nodes();
         await cluster.AddNodesAsync(nodes.Select((n, i) => i % 2 == 1 ? n with { Availability = NodeAvailability.Drain } : n), SchedulingStrategy.Spread, Ct);
         await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, stacks.Stack("shop")) + ConvergedCluster.Deploy(tx, stacks.Stack("other")), Ct);

@@ -158,7 +158,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     private static Stack Shop(int revision) => new("shop", revision, 0, DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch, "ann");
 
     private static Task<StateStore> OpenAsync() =>
-        StateStore.OpenAsync(new MemoryBackend(), IdGenerator.Seeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
 
     private Task Run(StateStore store, Func<Transaction, ReconcileScope, DateTimeOffset, ReconcileSchedule> decide) =>
         Task.Run(() => new ReconcileLoop(store, decide, _time, NullLogger<ReconcileLoop>.Instance).RunAsync(_ending.Token), Ct);
@@ -166,7 +166,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     private static async Task UntilAsync(StateStore store, Func<Snapshot, bool> isSo)
     {
         for (var state = store.Current; !isSo(state); state = store.Current)
-            await store.ChangedAsync(state.Revision, Ct);
+            await store.WaitForChangeAsync(state.Revision, Ct);
     }
 
     /// <returns>What the event of this number says; waits for it.</returns>
@@ -180,7 +180,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
             var events = await store.ReadEventsAsync(new(default, 10), patience.Token);
             if (events.Count >= number)
                 return events[number - 1].Event.Message;
-            await store.ChangedAsync(seen, patience.Token);
+            await store.WaitForChangeAsync(seen, patience.Token);
         }
     }
 }

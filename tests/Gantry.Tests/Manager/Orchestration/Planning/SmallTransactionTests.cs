@@ -29,7 +29,7 @@ public sealed class SmallTransactionTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _cluster = await ConvergedCluster.OpenAsync(1, Ct, AsEtcd);
-        await _cluster.AddNodesAsync(Enumerable.Range(0, 3).Select(i => NodeOf(_cluster.Ids, i)), SchedulingStrategy.RoundRobin, Ct);
+        await _cluster.AddNodesAsync(Enumerable.Range(0, 3).Select(i => CreateNode(_cluster.Ids, i)), SchedulingStrategy.RoundRobin, Ct);
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
@@ -39,7 +39,7 @@ public sealed class SmallTransactionTests : IAsyncLifetime
     {
         await DeployAsync(Web(Replicas, "web:1"));
         Assert.Equal(Replicas, InService());
-        Assert.Equal([100, 100, 100], State.Nodes.Select(n => State.TasksOn(n.Id).Count(t => t.IsInService)));
+        Assert.Equal([100, 100, 100], State.Nodes.Select(n => State.GetTasksOnNode(n.Id).Count(t => t.IsInService)));
 
         await DeployAsync(Web(Replicas, "web:2"));
         Assert.Equal(Replicas, State.Tasks.Count(t => t.IsInService && t.Revision == 2));
@@ -64,7 +64,7 @@ public sealed class SmallTransactionTests : IAsyncLifetime
     public async Task A_stack_of_more_services_networks_and_volumes_than_a_transaction_takes_comes_stops_starts_and_goes()
     {
         await DeployAsync(Large());
-        Assert.Equal((Services, Services, Services), (InService(), State.NetworksOf("shop").Count(), State.VolumesOf("shop").Count()));
+        Assert.Equal((Services, Services, Services), (InService(), State.GetNetworks("shop").Count(), State.GetVolumes("shop").Count()));
 
         await StopAsync(stop: true);
         Assert.Equal(0, InService());
@@ -73,7 +73,7 @@ public sealed class SmallTransactionTests : IAsyncLifetime
 
         await DeployAsync(new StackSpec("shop", [Large().Services[0]], [], []));
         Assert.Equal(1, InService());
-        Assert.Single(State.ServicesOf("shop"));
+        Assert.Single(State.GetServices("shop"));
 
         await DeployAsync(Large());
         await ApplyAsync(context => RemoveStackOperation.Apply(context, "shop", volumes: true, StackEtagPrecondition.None));
@@ -117,8 +117,8 @@ public sealed class SmallTransactionTests : IAsyncLifetime
         [.. Enumerable.Range(0, Services).Select(i => new NetworkSpec($"shop_n{i:000}"))],
         [.. Enumerable.Range(0, Services).Select(i => new VolumeSpec($"shop_v{i:000}"))]);
 
-    private static Node NodeOf(IdGenerator ids, int index) => new(
-        ids.NextNode(), $"n{index}", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown with { Cpus = 1_000, MemoryBytes = 1L << 40 }, index,
+    private static Node CreateNode(IdGenerator ids, int index) => new(
+        ids.CreateNodeId(), $"n{index}", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown with { Cpus = 1_000, MemoryBytes = 1L << 40 }, index,
         ConvergedCluster.Now);
 
     private int InService() => State.Tasks.Count(t => t.IsInService);

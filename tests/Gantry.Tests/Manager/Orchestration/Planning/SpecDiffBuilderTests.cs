@@ -38,7 +38,7 @@ public sealed class SpecDiffBuilderTests
     [InlineData(1, 2, "replicas: 1 → 2")]
     [InlineData(2, 1, "replicas: 2 → 1")]
     public void A_default_is_told_by_its_value(int old, int next, string reason) =>
-        Assert.Equal([reason], SpecDiffBuilder.Between(new ServiceSpec("web", Busybox, Replicas: old), new ServiceSpec("web", Busybox, Replicas: next)));
+        Assert.Equal([reason], SpecDiffBuilder.Diff(new ServiceSpec("web", Busybox, Replicas: old), new ServiceSpec("web", Busybox, Replicas: next)));
 
     [Fact]
     public void No_limit_is_no_number() =>
@@ -53,10 +53,10 @@ public sealed class SpecDiffBuilderTests
 
         Assert.Equal(
             ["environment: -A (override removed)", "image: busybox:2 (override) → busybox:1.36", "replicas: 3 (override) → 2"],
-            SpecDiffBuilder.Between(scaled, plain));
+            SpecDiffBuilder.Diff(scaled, plain));
         Assert.Equal(
             ["environment: +A (override)", "image: busybox:1.36 → busybox:2 (override)", "replicas: 2 → 3 (override)"],
-            SpecDiffBuilder.Between(plain, scaled));
+            SpecDiffBuilder.Diff(plain, scaled));
     }
 
     [Theory]
@@ -76,17 +76,17 @@ public sealed class SpecDiffBuilderTests
     {
         var (pinned, named) = (new ServiceSpec("web", Busybox), new ServiceSpec("web", Busybox) { ImageByName = true });
 
-        Assert.Equal(["image busybox:1.36: each node now runs its own local image with this name"], SpecDiffBuilder.Between(pinned, named));
-        Assert.Equal(["image busybox:1.36: all nodes now run the same digest"], SpecDiffBuilder.Between(named, pinned));
+        Assert.Equal(["image busybox:1.36: each node now runs its own local image with this name"], SpecDiffBuilder.Diff(pinned, named));
+        Assert.Equal(["image busybox:1.36: all nodes now run the same digest"], SpecDiffBuilder.Diff(named, pinned));
     }
 
     private static Service Service(ServiceSpec file, ServiceOverrides overrides) =>
-        new(IdGenerator.Seeded(1).NextService(), "shop", file, overrides, 1, default, default);
+        new(IdGenerator.CreateSeeded(1).CreateServiceId(), "shop", file, overrides, 1, default, default);
 
     private static ContainerSpec Busybox => new("busybox:1.36");
 
     private static ContainerSpec Shell(string script) => Busybox with { Command = ["sh", "-c", script] };
 
     private static string Between(ContainerSpec old, ContainerSpec next) =>
-        string.Join("; ", SpecDiffBuilder.Between(new ServiceSpec("web", old), new ServiceSpec("web", next)));
+        string.Join("; ", SpecDiffBuilder.Diff(new ServiceSpec("web", old), new ServiceSpec("web", next)));
 }

@@ -44,23 +44,23 @@ public sealed class StackChangePlannerTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(seed, ct);
-        var stacks = new RandomStacks(new Random(seed), IdGenerator.Seeded(seed + 1_000_000));
+        var stacks = new RandomStacks(new Random(seed), IdGenerator.CreateSeeded(seed + 1_000_000));
         await cluster.AddNodesAsync(stacks.Nodes(), strategy, ct);
         var (shop, other) = (stacks.Stack("shop"), stacks.Stack("other"));
         await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, shop) + ConvergedCluster.Deploy(tx, other), ct);
         await cluster.SettleAsync(ct);
-        var next = stacks.Changed(shop);
+        var next = stacks.Mutate(shop);
 
         var before = cluster.Store.Current;
-        var plan = StackChangePlanner.Of(before, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, next), ConvergedCluster.Now, IdGenerator.Seeded(seed + 2_000_000))!;
+        var plan = StackChangePlanner.Plan(before, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, next), ConvergedCluster.Now, IdGenerator.CreateSeeded(seed + 2_000_000))!;
         await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, next), ct);
         await cluster.SettleAsync(ct, late);
 
-        var actual = ConvergedCluster.Placed(cluster.Store.Current, "shop");
-        var predicted = Predicted(before, plan);
-        var again = StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, next), ConvergedCluster.Now, IdGenerator.Seeded(seed + 3_000_000))!;
+        var actual = ConvergedCluster.GetPlacements(cluster.Store.Current, "shop");
+        var predicted = Predict(before, plan);
+        var again = StackChangePlanner.Plan(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, next), ConvergedCluster.Now, IdGenerator.CreateSeeded(seed + 3_000_000))!;
         Assert.True(again.IsEmpty, $"Seed {seed} with {strategy}: the same files again would change {string.Join(", ", again.Services.Where(s => s.Kind != PlannedChangeType.None).Select(s => $"{s.Kind} {s.Service}"))}.");
-        return Same(predicted, actual) ? [] : [$"Seed {seed} with {strategy}: predicted {Text(predicted)}, actual {Text(actual)}."];
+        return Same(predicted, actual) ? [] : [$"Seed {seed} with {strategy}: predicted {Format(predicted)}, actual {Format(actual)}."];
     }
 
     [Fact]
@@ -86,14 +86,14 @@ public sealed class StackChangePlannerTests
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
         var samples = new Gantry.Tests.Manager.State.SampleObjects();
         await cluster.AddNodesAsync(Enumerable.Range(1, 10).Select(i => samples.Node($"n{i}")), SchedulingStrategy.Spread, ct);
-        await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, Of("web:1")), ct);
+        await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, CreateStack("web:1")), ct);
         await cluster.SettleAsync(ct);
 
         var before = GC.GetAllocatedBytesForCurrentThread();
-        var plan = StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, Of("web:2")), ConvergedCluster.Now, IdGenerator.Seeded(5));
+        var plan = StackChangePlanner.Plan(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, CreateStack("web:2")), ConvergedCluster.Now, IdGenerator.CreateSeeded(5));
         return (plan!, GC.GetAllocatedBytesForCurrentThread() - before);
 
-        StackSpec Of(string image) => new("shop", [new ServiceSpec("web", new ContainerSpec(image), Replicas: replicas)], [], []);
+        StackSpec CreateStack(string image) => new("shop", [new ServiceSpec("web", new ContainerSpec(image), Replicas: replicas)], [], []);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class StackChangePlannerTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
-        await cluster.AddNodesAsync(new RandomStacks(new Random(3), IdGenerator.Seeded(3)).Nodes().Take(1).Select(n => n with { Availability = NodeAvailability.Active }), SchedulingStrategy.Spread, ct);
+        await cluster.AddNodesAsync(new RandomStacks(new Random(3), IdGenerator.CreateSeeded(3)).Nodes().Take(1).Select(n => n with { Availability = NodeAvailability.Active }), SchedulingStrategy.Spread, ct);
         var web = new ServiceSpec("web", new ContainerSpec("web:1") { Environment = new Dictionary<string, string> { ["A"] = "1", ["B"] = "1" } }, Replicas: 1);
         var old = new StackSpec("shop", [web, new ServiceSpec("db", new ContainerSpec("db:1")), new ServiceSpec("gone", new ContainerSpec("gone:1"))], [], []);
         await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, old), ct);
@@ -116,7 +116,7 @@ public sealed class StackChangePlannerTests
             [],
             []);
 
-        var plan = StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, next), ConvergedCluster.Now, cluster.Ids)!;
+        var plan = StackChangePlanner.Plan(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, next), ConvergedCluster.Now, cluster.Ids)!;
 
         Assert.Equal(1, plan.FromRevision);
         Assert.Equal(
@@ -142,7 +142,7 @@ public sealed class StackChangePlannerTests
         var next = new StackSpec(
             "shop", [On("a", 9090), On("b", 8080), On("any", 7070), On("other", 0), At("c", "shop_front"), At("d", "shop_front", "10.1.0.9")], [Net("shop_front")], []);
 
-        var plan = StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, next), ConvergedCluster.Now, cluster.Ids)!;
+        var plan = StackChangePlanner.Plan(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, next), ConvergedCluster.Now, cluster.Ids)!;
 
         const string Subnet = "old tasks stop first: subnet 10.1.0.0/24 moves from network shop_back to shop_front";
         Assert.Equal(
@@ -173,7 +173,7 @@ public sealed class StackChangePlannerTests
             tx => nodes.ForEach(n => tx.Put(new ImageInventory(n.Id, n.Name == "n2" ? [new NodeImage("sha256:1", 45 << 20) { Tags = ["app:latest"] }] : []))), ct);
         var stack = new StackSpec("shop", [new ServiceSpec("web", new ContainerSpec("app"), Replicas: 3)], [], []);
 
-        var plan = StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, stack), ConvergedCluster.Now, cluster.Ids)!;
+        var plan = StackChangePlanner.Plan(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, stack), ConvergedCluster.Now, cluster.Ids)!;
 
         var missing = Assert.Single(plan.Services).MissingImage;
         Assert.Equal(("app", 45 << 20), (missing?.Image, missing?.Bytes));
@@ -185,10 +185,10 @@ public sealed class StackChangePlannerTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
-        await cluster.AddNodesAsync(new RandomStacks(new Random(3), IdGenerator.Seeded(3)).Nodes().Take(1), SchedulingStrategy.Spread, ct);
+        await cluster.AddNodesAsync(new RandomStacks(new Random(3), IdGenerator.CreateSeeded(3)).Nodes().Take(1), SchedulingStrategy.Spread, ct);
         var big = new StackSpec("shop", [new ServiceSpec("big", new ContainerSpec("big:1") { Reservation = new ComputeResources(MemoryBytes: 1L << 40) })], [], []);
 
-        var plan = StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, big), ConvergedCluster.Now, cluster.Ids)!;
+        var plan = StackChangePlanner.Plan(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, big), ConvergedCluster.Now, cluster.Ids)!;
 
         var task = Assert.Single(Assert.Single(plan.Services).Tasks);
         Assert.Null(task.Node);
@@ -205,7 +205,7 @@ public sealed class StackChangePlannerTests
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
         await cluster.AddNodesAsync(
             ((string[])["n1", "n2", "n3"]).Select((name, i) => new Node(
-                IdGenerator.Seeded(i).NextNode(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown, i, ConvergedCluster.Now)
+                IdGenerator.CreateSeeded(i).CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown, i, ConvergedCluster.Now)
             {
                 Labels = new Dictionary<string, string> { ["data"] = $"{name != "n3"}" },
                 ForeignVolumes = finders.Contains(name, StringComparison.Ordinal) || name == "n3" ? ["shop_data"] : ["other_data"],
@@ -216,7 +216,7 @@ public sealed class StackChangePlannerTests
             Placement = new Placement(["node.labels.data == True"], []),
         };
 
-        var plan = StackChangePlanner.Of(
+        var plan = StackChangePlanner.Plan(
             cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [web], [], [new VolumeSpec("shop_data")])), ConvergedCluster.Now, cluster.Ids)!;
 
         Assert.Equal([new PlannedResourceChange("shop_data", kind, note)], plan.Volumes);
@@ -230,7 +230,7 @@ public sealed class StackChangePlannerTests
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
         if (areMade)
-            await cluster.AddNodesAsync([new Node(cluster.Ids.NextNode(), "n1", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown, 0, ConvergedCluster.Now)], SchedulingStrategy.Spread, ct);
+            await cluster.AddNodesAsync([new Node(cluster.Ids.CreateNodeId(), "n1", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown, 0, ConvergedCluster.Now)], SchedulingStrategy.Spread, ct);
         var web = new ServiceSpec("web", new ContainerSpec("web:1") { Mounts = [new Mount(MountType.Volume, "shop_data", "/data")], Networks = [new NetworkAttachment("shop_default", [])] });
         var spec = new StackSpec("shop", [web], [new NetworkSpec("shop_default")], [new VolumeSpec("shop_data")]);
         await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, spec), ct);
@@ -241,7 +241,7 @@ public sealed class StackChangePlannerTests
             Volumes = [new VolumeSpec("shop_data") { Options = new Dictionary<string, string> { ["type"] = "tmpfs" } }],
         };
 
-        var plan = StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, changed), ConvergedCluster.Now, cluster.Ids)!;
+        var plan = StackChangePlanner.Plan(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, changed), ConvergedCluster.Now, cluster.Ids)!;
 
         Assert.All(plan.Networks.Concat(plan.Volumes), change =>
         {
@@ -258,16 +258,16 @@ public sealed class StackChangePlannerTests
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
         var revision = cluster.Store.Current.Revision;
 
-        StackChangePlanner.Of(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [], [], [])), ConvergedCluster.Now, cluster.Ids);
+        StackChangePlanner.Plan(cluster.Store.Current, cluster.Store.Limits, tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [], [], [])), ConvergedCluster.Now, cluster.Ids);
 
         Assert.Equal(revision, cluster.Store.Current.Revision);
         Assert.Empty(cluster.Store.Current.Stacks);
     }
 
     /// <summary>What runs where before, with the plan's changes on top.</summary>
-    private static SortedDictionary<string, string> Predicted(Snapshot before, StackChangePlan plan)
+    private static SortedDictionary<string, string> Predict(Snapshot before, StackChangePlan plan)
     {
-        var nodes = ConvergedCluster.Placed(before, plan.Stack);
+        var nodes = ConvergedCluster.GetPlacements(before, plan.Stack);
         foreach (var (service, _, _, tasks) in plan.Services)
         {
             foreach (var task in tasks)
@@ -290,5 +290,5 @@ public sealed class StackChangePlannerTests
 
     private static bool IsPlaced(KeyValuePair<string, string> slot) => slot.Value != "nowhere";
 
-    private static string Text(SortedDictionary<string, string> nodes) => string.Join(", ", nodes.Select(n => $"{n.Key}={n.Value}"));
+    private static string Format(SortedDictionary<string, string> nodes) => string.Join(", ", nodes.Select(n => $"{n.Key}={n.Value}"));
 }

@@ -20,14 +20,14 @@ public sealed class BoundsTests
     [Fact]
     public void A_slot_keeps_five_dead_tasks_and_the_containers_of_the_last_two()
     {
-        var service = Stored(_samples.Service("web"));
+        var service = Store(_samples.Service("web"));
         foreach (var minutes in Enumerable.Range(1, 8))
-            Stored(Dead(service, minutes));
-        Stored(_samples.Task(service, 1, state: TaskState.Running));
+            Store(Dead(service, minutes));
+        Store(_samples.Task(service, 1, state: TaskState.Running));
 
         TaskHistoryPruner.Apply(Context, service);
 
-        var kept = Kept(service).Where(t => t.HasEnded).ToList();
+        var kept = GetRetainedTasks(service).Where(t => t.HasEnded).ToList();
         Assert.Equal([1, 2, 3, 4, 5], kept.Select(MinutesDead).Order());
         Assert.Equal([1, 2], kept.Where(t => t.Desired < DesiredTaskState.Remove).Select(MinutesDead).Order());
     }
@@ -35,27 +35,27 @@ public sealed class BoundsTests
     [Fact]
     public void A_record_stays_until_its_container_is_gone()
     {
-        var service = Stored(_samples.Service("web"));
+        var service = Store(_samples.Service("web"));
         foreach (var minutes in Enumerable.Range(1, 8))
-            Stored(Dead(service, minutes, isContainerGone: minutes != 7));
-        Stored(_samples.Task(service, 1, state: TaskState.Running));
+            Store(Dead(service, minutes, isContainerGone: minutes != 7));
+        Store(_samples.Task(service, 1, state: TaskState.Running));
 
         TaskHistoryPruner.Apply(Context, service);
 
-        Assert.Equal([1, 2, 3, 4, 5, 7], Kept(service).Where(t => t.HasEnded).Select(MinutesDead).Order());
+        Assert.Equal([1, 2, 3, 4, 5, 7], GetRetainedTasks(service).Where(t => t.HasEnded).Select(MinutesDead).Order());
     }
 
     [Fact]
     public void After_a_day_the_dead_are_forgotten()
     {
-        var service = Stored(_samples.Service("web"));
-        Stored(Dead(service, 23 * 60));
-        Stored(Dead(service, (24 * 60) + 1));
-        Stored(_samples.Task(service, 1, state: TaskState.Running));
+        var service = Store(_samples.Service("web"));
+        Store(Dead(service, 23 * 60));
+        Store(Dead(service, (24 * 60) + 1));
+        Store(_samples.Task(service, 1, state: TaskState.Running));
 
         TaskHistoryPruner.Apply(Context, service);
 
-        Assert.Equal([23 * 60], Kept(service).Where(t => t.HasEnded).Select(MinutesDead));
+        Assert.Equal([23 * 60], GetRetainedTasks(service).Where(t => t.HasEnded).Select(MinutesDead));
     }
 
     [Theory]
@@ -63,21 +63,21 @@ public sealed class BoundsTests
     [InlineData(TaskState.Failed, RestartCondition.None)]
     internal void A_job_that_is_over_does_not_run_again_because_a_day_has_passed(TaskState end, RestartCondition condition)
     {
-        var service = Stored(Restarting(new RestartPolicy(condition)) with { UpdatedAt = default });
-        var task = Stored(Dead(service, 3 * 24 * 60, end));
+        var service = Store(Restarting(new RestartPolicy(condition)) with { UpdatedAt = default });
+        var task = Store(Dead(service, 3 * 24 * 60, end));
 
         TaskHistoryPruner.Apply(Context, service);
         ServiceReconciler.Apply(Context, service.Id);
 
-        var kept = Assert.Single(Kept(service));
+        var kept = Assert.Single(GetRetainedTasks(service));
         Assert.Equal((task.Id, DesiredTaskState.Remove), (kept.Id, kept.Desired));
     }
 
     [Fact]
     public void What_was_scaled_away_is_forgotten_after_a_day()
     {
-        var service = Stored(_samples.Service("web"));
-        var surplus = Stored(Dead(service, (24 * 60) + 1, TaskState.Shutdown) with { Slot = 2 });
+        var service = Store(_samples.Service("web"));
+        var surplus = Store(Dead(service, (24 * 60) + 1, TaskState.Shutdown) with { Slot = 2 });
 
         TaskHistoryPruner.Apply(Context, service);
 
@@ -87,40 +87,40 @@ public sealed class BoundsTests
     [Fact]
     public void What_the_window_of_a_restart_policy_counts_is_kept_beyond_five()
     {
-        var service = Stored(Restarting(new RestartPolicy(MaxAttempts: 8, Window: TimeSpan.FromMinutes(10))));
+        var service = Store(Restarting(new RestartPolicy(MaxAttempts: 8, Window: TimeSpan.FromMinutes(10))));
         foreach (var minutes in Enumerable.Range(1, 12))
-            Stored(Dead(service, minutes) with { RestartCount = 3 });
-        Stored(_samples.Task(service, 1, state: TaskState.Running));
+            Store(Dead(service, minutes) with { RestartCount = 3 });
+        Store(_samples.Task(service, 1, state: TaskState.Running));
 
         TaskHistoryPruner.Apply(Context, service);
 
-        Assert.Equal(Enumerable.Range(1, 10), Kept(service).Where(t => t.HasEnded).Select(MinutesDead).Order());
+        Assert.Equal(Enumerable.Range(1, 10), GetRetainedTasks(service).Where(t => t.HasEnded).Select(MinutesDead).Order());
     }
 
     [Fact]
     public void Ten_revisions_are_kept_and_those_that_a_task_or_the_service_names()
     {
-        var service = Stored(_samples.Service("web") with { Revision = 2 });
+        var service = Store(_samples.Service("web") with { Revision = 2 });
         foreach (var number in Enumerable.Range(1, 14))
             _tx.Put(SampleObjects.Revision(service.Id, number));
-        Stored(_samples.Task(service, 1, state: TaskState.Running) with { Revision = 3 });
+        Store(_samples.Task(service, 1, state: TaskState.Running) with { Revision = 3 });
 
         TaskHistoryPruner.Apply(Context, service);
 
-        Assert.Equal([2, 3, .. Enumerable.Range(5, 10)], _tx.State.RevisionsOf(service.Id).Select(r => r.Number));
+        Assert.Equal([2, 3, .. Enumerable.Range(5, 10)], _tx.State.GetRevisions(service.Id).Select(r => r.Number));
     }
 
     [Fact]
     public void Twenty_deployments_of_each_service_and_twenty_of_the_stack_are_kept()
     {
-        var whole = Enumerable.Range(0, 25).Select(i => Finished(i, service: null)).ToList();
-        var scaled = Enumerable.Range(100, 60).Select(i => Finished(i, "web")).ToList();
+        var whole = Enumerable.Range(0, 25).Select(i => CreateFinishedDeployment(i, service: null)).ToList();
+        var scaled = Enumerable.Range(100, 60).Select(i => CreateFinishedDeployment(i, "web")).ToList();
         foreach (var deployment in whole.Concat(scaled))
             _tx.Put(deployment);
 
         DeploymentProgressRecorder.Apply(Context, "shop");
 
-        Assert.Equal(whole.TakeLast(20).Concat(scaled.TakeLast(20)).Select(d => d.Id), _tx.State.DeploymentsOf("shop").Select(d => d.Id));
+        Assert.Equal(whole.TakeLast(20).Concat(scaled.TakeLast(20)).Select(d => d.Id), _tx.State.GetDeployments("shop").Select(d => d.Id));
     }
 
     [Fact]
@@ -128,11 +128,11 @@ public sealed class BoundsTests
     {
         var ages = new[] { 13, 14, 15 };
         foreach (var days in ages)
-            _tx.Put(Finished(0, service: null) with { FinishedAt = Now.AddDays(-days) });
+            _tx.Put(CreateFinishedDeployment(0, service: null) with { FinishedAt = Now.AddDays(-days) });
 
         DeploymentProgressRecorder.Apply(Context, "shop");
 
-        Assert.Equal([14, 13], _tx.State.DeploymentsOf("shop").Select(d => (int)(Now - d.FinishedAt!.Value).TotalDays).OrderDescending());
+        Assert.Equal([14, 13], _tx.State.GetDeployments("shop").Select(d => (int)(Now - d.FinishedAt!.Value).TotalDays).OrderDescending());
     }
 
     private ReconcileContext Context => new(_tx, Now, _samples.Ids, _ => []);
@@ -151,18 +151,18 @@ public sealed class BoundsTests
         return task with { EndedAt = task.CreatedAt, Observed = task.Observed with { IsContainerGone = isContainerGone } };
     }
 
-    private Deployment Finished(int minutes, string? service) =>
+    private Deployment CreateFinishedDeployment(int minutes, string? service) =>
         _samples.Deployment(minutes: minutes) with { Service = service, State = DeploymentState.Succeeded };
 
-    private List<ServiceTask> Kept(Service service) => [.. _tx.State.TasksOf(service.Id)];
+    private List<ServiceTask> GetRetainedTasks(Service service) => [.. _tx.State.GetTasks(service.Id)];
 
-    private Service Stored(Service service)
+    private Service Store(Service service)
     {
         _tx.Put(service);
         return service;
     }
 
-    private ServiceTask Stored(ServiceTask task)
+    private ServiceTask Store(ServiceTask task)
     {
         _tx.Put(task);
         return task;

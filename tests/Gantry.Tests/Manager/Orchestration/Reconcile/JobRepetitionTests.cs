@@ -27,16 +27,16 @@ public sealed class JobRepetitionTests
     public void A_job_runs_again_when_it_would_do_something_else(Func<ContainerSpec, ContainerSpec> change, int runs)
     {
         var container = new ContainerSpec("job:1") { Secrets = [new SecretOrConfigMount("password", "/run/secrets/p") { Version = 1 }], Configs = [new SecretOrConfigMount("script", "/s") { Version = 1 }] };
-        var service = Deployed(_samples.Service("job"), container);
-        var run = Assert.Single(_tx.State.RunsOf(service.Id));
+        var service = Deploy(_samples.Service("job"), container);
+        var run = Assert.Single(_tx.State.GetRuns(service.Id));
         _tx.Put(run with { State = JobRunState.Succeeded, FinishedAt = SampleObjects.Time });
 
-        Deployed(service, change(container));
+        Deploy(service, change(container));
 
-        Assert.Equal(runs, _tx.State.RunsOf(service.Id).Count());
+        Assert.Equal(runs, _tx.State.GetRuns(service.Id).Count());
     }
 
-    private Service Deployed(Service service, ContainerSpec container)
+    private Service Deploy(Service service, ContainerSpec container)
     {
         var deployed = _tx.PutRevised(service with { FileSpec = new ServiceSpec("job", container, ServiceMode.ReplicatedJob) }, SampleObjects.Time);
         ServiceReconciler.Apply(new ReconcileContext(_tx, SampleObjects.Time, _samples.Ids, _ => []), service.Id);

@@ -25,9 +25,9 @@ public sealed class RestartDecisionTests
     [InlineData(RestartCondition.None, TaskState.Failed, "give up")]
     internal void The_condition_says_which_ends_are_tried_again(RestartCondition condition, TaskState end, string expected)
     {
-        var decision = After(Ended(0, state: end), new RestartPolicy(condition));
+        var decision = Decide(Ended(0, state: end), new RestartPolicy(condition));
 
-        Assert.Equal(expected, Words(decision));
+        Assert.Equal(expected, Describe(decision));
     }
 
     [Theory]
@@ -36,7 +36,7 @@ public sealed class RestartDecisionTests
     [InlineData(RestartCondition.None)]
     internal void What_was_asked_to_stop_though_it_was_well_is_filled_at_once(RestartCondition condition)
     {
-        var decision = After(Ended(restarts: 4, state: TaskState.Shutdown), new RestartPolicy(condition, MaxAttempts: 1));
+        var decision = Decide(Ended(restarts: 4, state: TaskState.Shutdown), new RestartPolicy(condition, MaxAttempts: 1));
 
         Assert.Equal(new RestartDecision.Restart(null, 0), decision);
     }
@@ -47,8 +47,8 @@ public sealed class RestartDecisionTests
         var ended = Ended(0, state: TaskState.Shutdown);
         ended = ended with { Observed = ended.Observed with { Health = TaskHealth.Unhealthy } };
 
-        Assert.Equal("give up", Words(After(ended, new RestartPolicy(RestartCondition.None))));
-        Assert.Equal(TimeSpan.FromSeconds(1), Wait(After(ended, RestartPolicy.Default)));
+        Assert.Equal("give up", Describe(Decide(ended, new RestartPolicy(RestartCondition.None))));
+        Assert.Equal(TimeSpan.FromSeconds(1), Wait(Decide(ended, RestartPolicy.Default)));
     }
 
     [Theory]
@@ -58,7 +58,7 @@ public sealed class RestartDecisionTests
     {
         var waiting = _samples.Task(_service, 1, node: null, TaskState.Pending) with { RestartCount = 3, NotBefore = Now + TimeSpan.FromSeconds(stored) };
 
-        Assert.Equal(expected is { } seconds ? Now + TimeSpan.FromSeconds(seconds) : null, RestartDecision.Sooner(waiting, RestartPolicy.Default, Now));
+        Assert.Equal(expected is { } seconds ? Now + TimeSpan.FromSeconds(seconds) : null, RestartDecision.FindEarlierRestartTime(waiting, RestartPolicy.Default, Now));
     }
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class RestartDecisionTests
     [InlineData(7, 60)]
     [InlineData(1_000, 60)]
     public void The_wait_doubles_from_a_second_to_a_minute(int restartsSoFar, int seconds) =>
-        Assert.Equal(TimeSpan.FromSeconds(seconds), Wait(After(Ended(restartsSoFar), RestartPolicy.Default)));
+        Assert.Equal(TimeSpan.FromSeconds(seconds), Wait(Decide(Ended(restartsSoFar), RestartPolicy.Default)));
 
     [Theory]
     [InlineData(0, 5, 5)]
@@ -80,7 +80,7 @@ public sealed class RestartDecisionTests
     [InlineData(6, 90, 90)]
     public void The_policys_delay_is_the_least_wait(int restartsSoFar, int delay, int seconds) =>
         Assert.Equal(
-            TimeSpan.FromSeconds(seconds), Wait(After(Ended(restartsSoFar), new RestartPolicy(Delay: TimeSpan.FromSeconds(delay)))));
+            TimeSpan.FromSeconds(seconds), Wait(Decide(Ended(restartsSoFar), new RestartPolicy(Delay: TimeSpan.FromSeconds(delay)))));
 
     [Theory]
     [InlineData(9, 0, 1, 1)]
@@ -90,7 +90,7 @@ public sealed class RestartDecisionTests
     [InlineData(60, 1_000, 0, 1)]
     public void Ten_seconds_of_service_spare_the_first_wait_and_a_minute_begins_anew(int served, int restartsSoFar, int seconds, int count)
     {
-        var restart = Assert.IsType<RestartDecision.Restart>(After(Ended(restartsSoFar, served: served), RestartPolicy.Default));
+        var restart = Assert.IsType<RestartDecision.Restart>(Decide(Ended(restartsSoFar, served: served), RestartPolicy.Default));
 
         Assert.Equal((TimeSpan.FromSeconds(seconds), count), (Wait(restart), restart.RestartCount));
     }
@@ -100,7 +100,7 @@ public sealed class RestartDecisionTests
     {
         var ended = Ended(2) with { EndedAt = Now + TimeSpan.FromHours(3) };
 
-        Assert.Equal(TimeSpan.FromSeconds(4), Wait(After(ended, RestartPolicy.Default)));
+        Assert.Equal(TimeSpan.FromSeconds(4), Wait(Decide(ended, RestartPolicy.Default)));
     }
 
     [Theory]
@@ -113,9 +113,9 @@ public sealed class RestartDecisionTests
     {
         var policy = new RestartPolicy(MaxAttempts: most);
 
-        Assert.Equal("give up", Words(After(Ended(most), policy)));
+        Assert.Equal("give up", Describe(Decide(Ended(most), policy)));
         if (most > 0)
-            Assert.Equal("restart", Words(After(Ended(most - 1), policy)));
+            Assert.Equal("restart", Describe(Decide(Ended(most - 1), policy)));
     }
 
     [Fact]
@@ -123,8 +123,8 @@ public sealed class RestartDecisionTests
     {
         var policy = new RestartPolicy(MaxAttempts: 3);
 
-        Assert.Equal("restart", Words(After(Ended(3, served: 60), policy)));
-        Assert.Equal("give up", Words(After(Ended(3, served: 59), policy)));
+        Assert.Equal("restart", Describe(Decide(Ended(3, served: 60), policy)));
+        Assert.Equal("give up", Describe(Decide(Ended(3, served: 59), policy)));
     }
 
     [Fact]
@@ -132,8 +132,8 @@ public sealed class RestartDecisionTests
     {
         var policy = new RestartPolicy(MaxAttempts: 3, Window: TimeSpan.FromSeconds(60));
 
-        Assert.Equal("give up", Words(After(Ended(9), policy, Restarted(61), Restarted(60), Restarted(30), Restarted(1))));
-        Assert.Equal("restart", Words(After(Ended(9), policy, Restarted(90), Restarted(61), Restarted(30), Restarted(1))));
+        Assert.Equal("give up", Describe(Decide(Ended(9), policy, CreateRestartedTask(61), CreateRestartedTask(60), CreateRestartedTask(30), CreateRestartedTask(1))));
+        Assert.Equal("restart", Describe(Decide(Ended(9), policy, CreateRestartedTask(90), CreateRestartedTask(61), CreateRestartedTask(30), CreateRestartedTask(1))));
     }
 
     [Theory]
@@ -169,7 +169,7 @@ public sealed class RestartDecisionTests
     {
         var policy = new RestartPolicy(MaxAttempts: 1, Window: TimeSpan.FromSeconds(60));
 
-        Assert.Equal("restart", Words(After(Ended(0), policy, Restarted(30) with { RestartCount = 0 })));
+        Assert.Equal("restart", Describe(Decide(Ended(0), policy, CreateRestartedTask(30) with { RestartCount = 0 })));
     }
 
     [Fact]
@@ -177,9 +177,9 @@ public sealed class RestartDecisionTests
     {
         var policy = new RestartPolicy(MaxAttempts: 1, Window: TimeSpan.FromSeconds(60));
 
-        var later = RestartDecision.After(Ended(1), policy, [Restarted(30)], Now + TimeSpan.FromHours(1));
+        var later = RestartDecision.DecideAfterExit(Ended(1), policy, [CreateRestartedTask(30)], Now + TimeSpan.FromHours(1));
 
-        Assert.Equal("give up", Words(later));
+        Assert.Equal("give up", Describe(later));
     }
 
     /// <summary>Whether a task that fails 10 ms after each start is given up within 50 restarts.</summary>
@@ -191,7 +191,7 @@ public sealed class RestartDecisionTests
         {
             history.Add(task);
             var end = task.EndedAt!.Value;
-            if (RestartDecision.After(task, policy, history, end) is not RestartDecision.Restart restart)
+            if (RestartDecision.DecideAfterExit(task, policy, history, end) is not RestartDecision.Restart restart)
                 return true;
             task = task with { CreatedAt = end, EndedAt = (restart.NotBefore ?? end) + TimeSpan.FromMilliseconds(10), RestartCount = restart.RestartCount };
         }
@@ -199,10 +199,10 @@ public sealed class RestartDecisionTests
         return false;
     }
 
-    private static RestartDecision After(ServiceTask ended, RestartPolicy policy, params ServiceTask[] history) =>
-        RestartDecision.After(ended, policy, history, Now);
+    private static RestartDecision Decide(ServiceTask ended, RestartPolicy policy, params ServiceTask[] history) =>
+        RestartDecision.DecideAfterExit(ended, policy, history, Now);
 
-    private static string Words(RestartDecision decision) => decision switch
+    private static string Describe(RestartDecision decision) => decision switch
     {
         RestartDecision.Restart => "restart",
         RestartDecision.Completed => "satisfied",
@@ -221,7 +221,7 @@ public sealed class RestartDecisionTests
         EndedAt = Now,
     };
 
-    private ServiceTask Restarted(int secondsAgo) => _samples.Task(_service, 1, state: TaskState.Failed) with
+    private ServiceTask CreateRestartedTask(int secondsAgo) => _samples.Task(_service, 1, state: TaskState.Failed) with
     {
         RestartCount = 1,
         CreatedAt = Now - TimeSpan.FromSeconds(secondsAgo),

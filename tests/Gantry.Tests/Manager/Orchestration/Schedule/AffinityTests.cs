@@ -18,7 +18,7 @@ public sealed class AffinityTests
 
     public AffinityTests()
     {
-        _tx.Put(new ClusterSettings(_samples.Ids.NextCluster(), SampleObjects.Time));
+        _tx.Put(new ClusterSettings(_samples.Ids.CreateClusterId(), SampleObjects.Time));
         for (var i = 1; i <= 3; i++)
             _tx.Put(_samples.Node($"n{i}"));
     }
@@ -31,7 +31,7 @@ public sealed class AffinityTests
 
         Place();
 
-        Assert.Equal(NodeOf(web), NodeOf(api));
+        Assert.Equal(GetNode(web), GetNode(api));
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class AffinityTests
             Running("web", node);
         var api = Waiting("api", apart: [new("web")]);
         Place();
-        Assert.Equal("n2", NodeOf(api));
+        Assert.Equal("n2", GetNode(api));
 
         Running("web", _tx.State.FindNode("n2")!);
         var second = Waiting("api", slot: 2);
@@ -72,7 +72,7 @@ public sealed class AffinityTests
 
         Place();
 
-        Assert.Equal(("n3", "n3"), (NodeOf(web), NodeOf(second)));
+        Assert.Equal(("n3", "n3"), (GetNode(web), GetNode(second)));
 
         Running("api", _tx.State.FindNode("n3")!);
         var third = Waiting("web", slot: 3);
@@ -91,8 +91,8 @@ public sealed class AffinityTests
         var nowhere = Waiting("c", near: [new("gone", 10)]);
         Place();
 
-        Assert.Equal(("n2", "n1"), (NodeOf(near), NodeOf(apart)));
-        Assert.NotNull(NodeOf(nowhere));
+        Assert.Equal(("n2", "n1"), (GetNode(near), GetNode(apart)));
+        Assert.NotNull(GetNode(nowhere));
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class AffinityTests
             var task = Waiting(service.Name, slot: 2);
             Place();
 
-            Assert.Equal(home.Name, NodeOf(task));
+            Assert.Equal(home.Name, GetNode(task));
             _tx.Put(_tx.Find(task)! with { Desired = DesiredTaskState.Shutdown, Observed = new ObservedTaskStatus(TaskState.Shutdown, SampleObjects.Time) });
         }
     }
@@ -121,15 +121,15 @@ public sealed class AffinityTests
         var near = PlacementFixture.Request(1) with { Neighbours = [new ResolvedServiceAffinity("shop_db", AffinityKind.MustBe, [])] };
         var apart = PlacementFixture.Request(1) with { Neighbours = [new ResolvedServiceAffinity("shop_db", AffinityKind.MustNotBe, [new TaskCountOnNode(node.Node.Id, 2)])] };
 
-        Assert.Equal("n1: run a task of shop_db there", PlacementFixture.Refused(near, node).SuggestedChange?.Text);
-        Assert.Equal("n1: move shop_db to another node", PlacementFixture.Refused(apart, node).SuggestedChange?.Text);
-        Assert.Equal(NodeFilterKind.AntiAffinity, Assert.Single(PlacementFixture.Refused(apart, node).Refusals).Filter);
-        Assert.StartsWith("0 of 1 node suitable (anti-affinity 1)", PlacementFixture.Refused(apart, node).Summary, StringComparison.Ordinal);
+        Assert.Equal("n1: run a task of shop_db there", PlacementFixture.AssertUnschedulable(near, node).SuggestedChange?.Text);
+        Assert.Equal("n1: move shop_db to another node", PlacementFixture.AssertUnschedulable(apart, node).SuggestedChange?.Text);
+        Assert.Equal(NodeFilterKind.AntiAffinity, Assert.Single(PlacementFixture.AssertUnschedulable(apart, node).Refusals).Filter);
+        Assert.StartsWith("0 of 1 node suitable (anti-affinity 1)", PlacementFixture.AssertUnschedulable(apart, node).Summary, StringComparison.Ordinal);
     }
 
     private void Place() => PendingTaskScheduler.Apply(_tx, _tx.State.WaitingServices, SampleObjects.Time, (_, _) => { });
 
-    private string? NodeOf(TaskId id) => _tx.Find(id)!.NodeId is { } node ? _tx.State.Find(node)!.Name : null;
+    private string? GetNode(TaskId id) => _tx.Find(id)!.NodeId is { } node ? _tx.State.Find(node)!.Name : null;
 
     private TaskId Waiting(string name, int slot = 1, ServiceAffinity[]? near = null, ServiceAffinity[]? apart = null)
     {
@@ -141,7 +141,7 @@ public sealed class AffinityTests
     private void Running(string name, Node node, ServiceAffinity[]? apart = null)
     {
         var service = Service(name, null, apart);
-        _tx.Put(_samples.Task(service, _tx.State.TasksOf(service.Id).Count() + 1, node.Id, TaskState.Running) with { Reservation = ComputeResources.None });
+        _tx.Put(_samples.Task(service, _tx.State.GetTasks(service.Id).Count() + 1, node.Id, TaskState.Running) with { Reservation = ComputeResources.None });
     }
 
     private Service Service(string name, ServiceAffinity[]? near, ServiceAffinity[]? apart)

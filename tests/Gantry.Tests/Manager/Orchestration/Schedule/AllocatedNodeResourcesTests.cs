@@ -6,8 +6,8 @@ namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
 public sealed class AllocatedNodeResourcesTests
 {
-    private static readonly IdGenerator Ids = IdGenerator.Seeded(11);
-    private static readonly NodeId Node = Ids.NextNode();
+    private static readonly IdGenerator Ids = IdGenerator.CreateSeeded(11);
+    private static readonly NodeId Node = Ids.CreateNodeId();
 
     [Theory]
     [InlineData(3, 3)]
@@ -30,7 +30,7 @@ public sealed class AllocatedNodeResourcesTests
         var holdings = Having(old);
         holdings.Add(new ResourceAmount(2, 0), [old]);
 
-        Assert.Equal(0, holdings.CreditOf([old]).CpuNanos);
+        Assert.Equal(0, holdings.GetReleased([old]).CpuNanos);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class AllocatedNodeResourcesTests
         var holdings = Having(old);
         holdings.Add(new ResourceAmount(1, 0), [old]);
 
-        Assert.Equal(2, holdings.CreditOf([old]).CpuNanos);
+        Assert.Equal(2, holdings.GetReleased([old]).CpuNanos);
         holdings.Add(new ResourceAmount(2, 0), [old]);
         Assert.Equal(3, holdings.Held.CpuNanos);
     }
@@ -54,14 +54,14 @@ public sealed class AllocatedNodeResourcesTests
         holdings.Add(new ResourceAmount(5, 0), [one, two]);
 
         Assert.Equal(5, holdings.Held.CpuNanos);
-        Assert.Equal(0, holdings.CreditOf([one, two]).CpuNanos);
+        Assert.Equal(0, holdings.GetReleased([one, two]).CpuNanos);
     }
 
     [Fact]
     public void Tasks_of_other_nodes_give_no_credit() =>
-        Assert.Equal(0, Having().CreditOf([Task(2) with { Node = Ids.NextNode() }]).CpuNanos);
+        Assert.Equal(0, Having().GetReleased([Task(2) with { Node = Ids.CreateNodeId() }]).CpuNanos);
 
-    private static PlacedTask Task(long cpuNanos) => new(Ids.NextTask(), "shop_web", Node, new ComputeResources(cpuNanos));
+    private static PlacedTask Task(long cpuNanos) => new(Ids.CreateTaskId(), "shop_web", Node, new ComputeResources(cpuNanos));
 
     private static AllocatedNodeResources Having(params PlacedTask[] tasks) =>
         new(Node, new ResourceAmount(tasks.Sum(task => task.Reservation.CpuNanos), 0));

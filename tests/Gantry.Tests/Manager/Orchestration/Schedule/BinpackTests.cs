@@ -11,7 +11,7 @@ public sealed class BinpackTests
         var nodes = PlacementFixture.Nodes(3);
         var request = PlacementFixture.Request(6) with { Strategy = SchedulingStrategy.Binpack, Reservation = new ComputeResources(CpuNanos: 1_000_000_000) };
 
-        var names = PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes);
+        var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes);
 
         Assert.Equal([4, 2], names.GroupBy(name => name).Select(group => group.Count()));
     }
@@ -22,7 +22,7 @@ public sealed class BinpackTests
         SchedulerNode[] nodes = [PlacementFixture.Node("large", cpus: 32), PlacementFixture.Node("small", cpus: 2)];
         var request = PlacementFixture.Request(1) with { Strategy = SchedulingStrategy.Binpack, Reservation = new ComputeResources(CpuNanos: 1_000_000_000) };
 
-        Assert.Equal(["small"], PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes));
+        Assert.Equal(["small"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes));
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class BinpackTests
     {
         var nodes = PlacementFixture.Nodes(5);
 
-        var names = PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(PlacementFixture.Request(5) with { Strategy = SchedulingStrategy.Binpack }), nodes);
+        var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(5) with { Strategy = SchedulingStrategy.Binpack }), nodes);
 
         Assert.Single(names.Distinct());
     }

@@ -97,7 +97,7 @@ public sealed class ConstraintTests
 
     [Fact]
     public void A_deploy_hears_of_every_mistake_in_its_placement() =>
-        Assert.Equal(3, PlacementConstraintValidator.Problems(new Placement(["zone == eu", "node.role == manager"], ["zone", "node.labels.zone"], -1)).Count);
+        Assert.Equal(3, PlacementConstraintValidator.Validate(new Placement(["zone == eu", "node.role == manager"], ["zone", "node.labels.zone"], -1)).Count);
 
     private static bool Met(string text)
     {

@@ -35,7 +35,7 @@ public sealed class CountedTests
     [Fact]
     public void Of_generic_resources_a_node_has_what_it_names()
     {
-        var node = PlacementFixture.With(PlacementFixture.Node("n1"), n => n with { Facts = n.Facts with { GenericResources = GenericResourceDictionary.Of([("SSD", 3), ("FPGA", 1)]) } });
+        var node = PlacementFixture.With(PlacementFixture.Node("n1"), n => n with { Facts = n.Facts with { GenericResources = GenericResourceDictionary.Create([("SSD", 3), ("FPGA", 1)]) } });
         var request = PlacementFixture.Request(2) with { Counted = [new DiscreteResource("SSD", 2)] };
 
         Assert.Equal(["n1", "-"], Places(request, node));
@@ -47,12 +47,12 @@ public sealed class CountedTests
     [Fact]
     public void The_least_that_would_help_is_told_in_numbers()
     {
-        Assert.Equal("n1: reserve at most 1 GPU", PlacementFixture.Refused(Gpus(1, count: 2), Holding(TwoGpus, 1)).SuggestedChange?.Text);
-        Assert.Equal("n1: free 2 GPUs", PlacementFixture.Refused(Gpus(1, count: 2), Holding(TwoGpus, 2)).SuggestedChange?.Text);
-        Assert.Equal("n0: add 1 GPU with the NVIDIA driver", PlacementFixture.Refused(Gpus(1, count: 1), NoGpu).SuggestedChange?.Text);
+        Assert.Equal("n1: reserve at most 1 GPU", PlacementFixture.AssertUnschedulable(Gpus(1, count: 2), Holding(TwoGpus, 1)).SuggestedChange?.Text);
+        Assert.Equal("n1: free 2 GPUs", PlacementFixture.AssertUnschedulable(Gpus(1, count: 2), Holding(TwoGpus, 2)).SuggestedChange?.Text);
+        Assert.Equal("n0: add 1 GPU with the NVIDIA driver", PlacementFixture.AssertUnschedulable(Gpus(1, count: 1), NoGpu).SuggestedChange?.Text);
         Assert.Equal(
             "n0: add 3 of SSD to node-generic-resources in the Docker configuration",
-            PlacementFixture.Refused(PlacementFixture.Request(1) with { Counted = [new DiscreteResource("SSD", 3)] }, NoGpu).SuggestedChange?.Text);
+            PlacementFixture.AssertUnschedulable(PlacementFixture.Request(1) with { Counted = [new DiscreteResource("SSD", 3)] }, NoGpu).SuggestedChange?.Text);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class CountedTests
         var service = new ServiceSpec("web", new ContainerSpec("w")) { GenericResources = [new("SSD", 2), new("SSD", 1), new("FPGA", 1)] };
         DeviceRequest[] requests = [new(["gpu"]) { Count = 2 }, new(["gpu"]) { Driver = "nvidia", Ids = ["0", "3", "5"] }, new(["gpu"]) { Driver = "amd", Count = -1 }, new(["tpu"]) { Count = 7 }];
 
-        Assert.Equal([new("SSD", 3), new("FPGA", 1), Gpu(5)], DiscreteResource.Of(service, service.Container with { Devices = new DeviceAccess { Requests = requests } }));
+        Assert.Equal([new("SSD", 3), new("FPGA", 1), Gpu(5)], DiscreteResource.FromSpec(service, service.Container with { Devices = new DeviceAccess { Requests = requests } }));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class CountedTests
     {
         var samples = new SampleObjects();
         var tx = SampleObjects.Draft();
-        tx.Put(new ClusterSettings(samples.Ids.NextCluster(), SampleObjects.Time));
+        tx.Put(new ClusterSettings(samples.Ids.CreateClusterId(), SampleObjects.Time));
         var node = samples.Node("n1") with { Facts = ReportedNodeProperties.Unknown with { Cpus = 4, MemoryBytes = PlacementFixture.GiB, Gpus = 1 } };
         tx.Put(node);
         var service = samples.Service("web");
@@ -109,8 +109,8 @@ public sealed class CountedTests
 
     private static SchedulerNode Holding(SchedulerNode view, long gpus) => view with { Counted = [Gpu(gpus)] };
 
-    private static string[] Places(PlacementRequest request, params SchedulerNode[] nodes) => PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes);
+    private static string[] Places(PlacementRequest request, params SchedulerNode[] nodes) => PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes);
 
     private static IEnumerable<string> Refusals(PlacementRequest request, params SchedulerNode[] nodes) =>
-        PlacementFixture.Refused(request, nodes).Refusals.Select(r => r.ToString()).Order(StringComparer.Ordinal);
+        PlacementFixture.AssertUnschedulable(request, nodes).Refusals.Select(r => r.ToString()).Order(StringComparer.Ordinal);
 }

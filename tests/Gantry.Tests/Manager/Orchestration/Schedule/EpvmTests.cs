@@ -17,7 +17,7 @@ public sealed class EpvmTests
         ];
         var request = PlacementFixture.Request(1) with { Strategy = SchedulingStrategy.Epvm, Reservation = new ComputeResources(CpuNanos: 1_000_000_000) };
 
-        Assert.Equal(["idle"], PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes));
+        Assert.Equal(["idle"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes));
     }
 
     [Fact]
@@ -53,6 +53,6 @@ public sealed class EpvmTests
         var nodes = PlacementFixture.Nodes(4);
         var request = PlacementFixture.Request(4) with { Strategy = SchedulingStrategy.Epvm, Reservation = new ComputeResources(CpuNanos: 2_000_000_000) };
 
-        Assert.Equal(4, PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes).Distinct().Count());
+        Assert.Equal(4, PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes).Distinct().Count());
     }
 }

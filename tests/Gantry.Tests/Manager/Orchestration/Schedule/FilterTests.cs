@@ -25,7 +25,7 @@ public sealed class FilterTests
     {
         var full = FullNode();
 
-        Assert.Equal(["n1"], PlacementFixture.NamesOf(new TaskPlacer([full]).Place(PlacementFixture.Request(1) with { NodesWithImage = [full.Node.Id] }), full));
+        Assert.Equal(["n1"], PlacementFixture.GetNames(new TaskPlacer([full]).Place(PlacementFixture.Request(1) with { NodesWithImage = [full.Node.Id] }), full));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class FilterTests
 
         var result = new TaskPlacer([dead, busy]).Place(PlacementFixture.Request(1) with { Strategy = strategy });
 
-        Assert.Equal(["busy"], PlacementFixture.NamesOf(result, dead, busy));
+        Assert.Equal(["busy"], PlacementFixture.GetNames(result, dead, busy));
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class FilterTests
 
         var result = new TaskPlacer([node]).Place(PlacementFixture.Request(1) with { Placement = Placement.Anywhere with { Platform = platform } });
 
-        Assert.Equal(["n1"], PlacementFixture.NamesOf(result, node));
+        Assert.Equal(["n1"], PlacementFixture.GetNames(result, node));
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class FilterTests
 
         AssertRefused(request, told, "n1: disk: needs 8 GiB, 6 GiB of 10 GiB free", "n1: reserve at most 6 GiB of disk");
         var silent = PlacementFixture.Node("n2");
-        Assert.Equal(["n2"], PlacementFixture.NamesOf(new TaskPlacer([silent]).Place(request), silent));
+        Assert.Equal(["n2"], PlacementFixture.GetNames(new TaskPlacer([silent]).Place(request), silent));
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class FilterTests
     {
         var node = PlacementFixture.Node("n1") with { Held = new ComputeResources(CpuNanos: 9_000_000_000, MemoryBytes: 9 * PlacementFixture.GiB) };
 
-        Assert.Equal(["n1"], PlacementFixture.NamesOf(new TaskPlacer([node]).Place(PlacementFixture.Request(1)), node));
+        Assert.Equal(["n1"], PlacementFixture.GetNames(new TaskPlacer([node]).Place(PlacementFixture.Request(1)), node));
     }
 
     [Fact]
@@ -194,7 +194,7 @@ public sealed class FilterTests
         var node = PlacementFixture.Node("n1") with { HostPorts = [new PortInUse(held, 8080, "tcp", "nginx (not Gantry's)")] };
         var port = new PublishedPort(80, published, protocol, PublishMode.Host, wanted);
 
-        Assert.Equal(["n1"], PlacementFixture.NamesOf(new TaskPlacer([node]).Place(PlacementFixture.Request(1) with { HostPorts = [port] }), node));
+        Assert.Equal(["n1"], PlacementFixture.GetNames(new TaskPlacer([node]).Place(PlacementFixture.Request(1) with { HostPorts = [port] }), node));
     }
 
     [Fact]
@@ -213,7 +213,7 @@ public sealed class FilterTests
     {
         var home = PlacementFixture.With(PlacementFixture.Node("n1"), node => node with { Availability = NodeAvailability.Drain }) with { Volumes = ["shop_data"] };
 
-        var unplaced = PlacementFixture.Refused(PlacementFixture.Request(1) with { Volumes = ["shop_data"] }, home, PlacementFixture.Node("n2"));
+        var unplaced = PlacementFixture.AssertUnschedulable(PlacementFixture.Request(1) with { Volumes = ["shop_data"] }, home, PlacementFixture.Node("n2"));
 
         Assert.Equal(["n1: drained", "n2: the data of volume shop_data is on n1"], unplaced.Refusals.Select(refusal => refusal.ToString()));
         Assert.Equal("n1: undrain the node", unplaced.SuggestedChange?.Text);
@@ -225,8 +225,8 @@ public sealed class FilterTests
         var nodes = PlacementFixture.Nodes(10);
         var placer = new TaskPlacer(nodes);
 
-        var first = PlacementFixture.NamesOf(placer.Place(PlacementFixture.Request(3) with { Volumes = ["shop_data"] }), nodes);
-        var second = PlacementFixture.NamesOf(placer.Place(PlacementFixture.Request(1, "shop_backup") with { Volumes = ["shop_data"] }), nodes);
+        var first = PlacementFixture.GetNames(placer.Place(PlacementFixture.Request(3) with { Volumes = ["shop_data"] }), nodes);
+        var second = PlacementFixture.GetNames(placer.Place(PlacementFixture.Request(1, "shop_backup") with { Volumes = ["shop_data"] }), nodes);
 
         Assert.Single(first.Concat(second).Distinct());
     }
@@ -255,7 +255,7 @@ public sealed class FilterTests
 
     private static void AssertRefused(PlacementRequest request, SchedulerNode node, string reason, string change)
     {
-        var unplaced = PlacementFixture.Refused(request, node);
+        var unplaced = PlacementFixture.AssertUnschedulable(request, node);
 
         Assert.Equal(reason, Assert.Single(unplaced.Refusals).ToString());
         Assert.Equal(change, unplaced.SuggestedChange?.Text);

@@ -27,7 +27,7 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         foreach (var (i, slot) in order)
         {
             var fitting = cluster.Nodes.Where(node => Fits(node, request, slot)).ToList();
-            var node = Wanted(request, slot, fitting);
+            var node = FindPreferredNode(request, slot, fitting);
             if (node is null && slot.Only is null)
             {
                 node = Best(fitting, request, slot, last);
@@ -70,18 +70,18 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     {
         var tasks = _tasks.FindAll(task => task.Node == node.Id && !without.Exists(gone => gone.Id == task.Id));
         return tasks.Sum(task => _waitsFor.TryGetValue(task.Id, out var leaving) && tasks.Contains(leaving)
-            ? Of(task) - Math.Min(Of(task), Of(leaving))
-            : Of(task));
+            ? CountHeld(task) - Math.Min(CountHeld(task), CountHeld(leaving))
+            : CountHeld(task));
 
-        long Of(PlacedTask task) => task.Counted.Where(need => need.Kind == kind.Kind).Sum(need => AmountOf(need, node));
+        long CountHeld(PlacedTask task) => task.Counted.Where(need => need.Kind == kind.Kind).Sum(need => GetAmount(need, node));
     }
 
-    private static long AmountOf(DiscreteResource need, Node node) => need.Count >= 0 ? need.Count : Math.Max(1, node.Facts.Gpus ?? 1);
+    private static long GetAmount(DiscreteResource need, Node node) => need.Count >= 0 ? need.Count : Math.Max(1, node.Facts.Gpus ?? 1);
 
-    private static long HasOf(DiscreteResource need, Node node) => need.Kind == "gpu" ? node.Facts.Gpus ?? long.MaxValue : node.Facts.GenericResources[need.Kind];
+    private static long GetCapacity(DiscreteResource need, Node node) => need.Kind == "gpu" ? node.Facts.Gpus ?? long.MaxValue : node.Facts.GenericResources[need.Kind];
 
     private bool CountedFits(Node node, DiscreteResource need, PendingTask slot) =>
-        CountedOn(node, need, [.. slot.Replaces.Where(task => task.Node == node.Id)]) + AmountOf(need, node) <= HasOf(need, node);
+        CountedOn(node, need, [.. slot.Replaces.Where(task => task.Node == node.Id)]) + GetAmount(need, node) <= GetCapacity(need, node);
 
     private bool HasNeighbour(Node node, ResolvedServiceAffinity neighbour) =>
         _tasks.Exists(task => task.Node == node.Id && task.Service == neighbour.Service && task.IsLive);
@@ -94,7 +94,7 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         _ => throw new ArgumentOutOfRangeException(nameof(neighbour)),
     };
 
-    private int WishedOf(Node node, PlacementRequest request) =>
+    private int GetPreferenceScore(Node node, PlacementRequest request) =>
         request.Placement.Preferences.Where(preference => IsMet(node, preference.Constraint)).Sum(preference => preference.Weight)
         + request.Neighbours.Where(neighbour => HasNeighbour(node, neighbour)).Sum(neighbour => neighbour.Weight);
 
@@ -104,18 +104,18 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         var tasks = _tasks.FindAll(task => task.Node == node.Id && !without.Exists(gone => gone.Id == task.Id));
         foreach (var task in tasks)
         {
-            held += ResourceAmount.Of(task.Reservation);
+            held += ResourceAmount.FromReservation(task.Reservation);
             if (_waitsFor.TryGetValue(task.Id, out var leaving) && tasks.Contains(leaving))
-                held -= ResourceAmount.Min(ResourceAmount.Of(leaving.Reservation), ResourceAmount.Of(task.Reservation));
+                held -= ResourceAmount.Min(ResourceAmount.FromReservation(leaving.Reservation), ResourceAmount.FromReservation(task.Reservation));
         }
 
         return held;
     }
 
-    private static Node? Wanted(PlacementRequest request, PendingTask slot, List<Node> fitting)
+    private static Node? FindPreferredNode(PlacementRequest request, PendingTask slot, List<Node> fitting)
     {
         var wanted = fitting.Find(node => node.Id == (slot.Only ?? slot.Preferred));
-        return slot.Only is null && wanted is not null && RandomCluster.FailuresOf(request.Service, wanted) >= 5 ? null : wanted;
+        return slot.Only is null && wanted is not null && RandomCluster.GetFailures(request.Service, wanted) >= 5 ? null : wanted;
     }
 
     private bool Fits(Node node, PlacementRequest request, PendingTask slot)
@@ -126,7 +126,7 @@ internal sealed class NaivePlacer(RandomCluster cluster)
             && IsWanted(node, request, slot)
             && (request.Reservation.CpuNanos == 0 || request.Reservation.CpuNanos <= free.CpuNanos)
             && (request.Reservation.MemoryBytes == 0 || request.Reservation.MemoryBytes <= free.MemoryBytes)
-            && (most == 0 || TasksOf(request, slot, [node]) < most)
+            && (most == 0 || CountTasks(request, slot, [node]) < most)
             && !Others(node, slot).Any(task => task.HostPorts.Any(port => request.HostPorts.Any(wanted => Conflict(port, wanted))))
             && request.Volumes.All(volume => !_homes.TryGetValue(volume, out var homes) || homes.Contains(node.Name));
     }
@@ -157,48 +157,48 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         return HeldOn(node, replaced);
     }
 
-    private int TasksOf(PlacementRequest request, PendingTask slot, IEnumerable<Node> nodes) =>
+    private int CountTasks(PlacementRequest request, PendingTask slot, IEnumerable<Node> nodes) =>
         nodes.Sum(node => Others(node, slot).Count(task => task.Service == request.Service && task.IsLive));
 
     private Node? Best(List<Node> fitting, PlacementRequest request, PendingTask slot, string? cursor) =>
         fitting.MinBy(
-            List<ulong> (node) => [.. RankOf(node, request, slot, cursor)],
+            List<ulong> (node) => [.. GetRank(node, request, slot, cursor)],
             Comparer<List<ulong>>.Create((left, right) => left.Zip(right, (one, other) => one.CompareTo(other)).FirstOrDefault(order => order != 0)));
 
     /// <summary>What is compared, most important first; less is better.</summary>
-    private IEnumerable<ulong> RankOf(Node node, PlacementRequest request, PendingTask slot, string? cursor)
+    private IEnumerable<ulong> GetRank(Node node, PlacementRequest request, PendingTask slot, string? cursor)
     {
-        var failures = RandomCluster.FailuresOf(request.Service, node);
+        var failures = RandomCluster.GetFailures(request.Service, node);
         yield return failures >= 5 ? 1UL : 0;
 
         var branch = cluster.Nodes.ToList();
         foreach (var label in request.Placement.SpreadOver.Select(property => property["node.labels.".Length..]))
         {
             branch = branch.FindAll(other => other.Labels.GetValueOrDefault(label, "") == node.Labels.GetValueOrDefault(label, ""));
-            yield return (ulong)TasksOf(request, slot, branch);
+            yield return (ulong)CountTasks(request, slot, branch);
         }
 
-        yield return (ulong)(1_000_000 - WishedOf(node, request));
+        yield return (ulong)(1_000_000 - GetPreferenceScore(node, request));
         foreach (var rank in RankByStrategy(node, request, slot, cursor))
             yield return rank;
         if (request.Strategy == SchedulingStrategy.Epvm)
             yield return (ulong)failures;
         yield return request.NodesWithImage.Contains(node.Id) ? 0UL : 1;
-        yield return StableHash.Of(node.Name) - StableHash.Of(request.Service, "", slot.Slot);
+        yield return StableHash.Compute(node.Name) - StableHash.Compute(request.Service, "", slot.Slot);
     }
 
     private ulong[] RankByStrategy(Node node, PlacementRequest request, PendingTask slot, string? cursor)
     {
-        var failures = (ulong)RandomCluster.FailuresOf(request.Service, node);
+        var failures = (ulong)RandomCluster.GetFailures(request.Service, node);
         var held = Held(node, slot);
-        var need = ResourceAmount.Of(request.Reservation);
+        var need = ResourceAmount.FromReservation(request.Reservation);
         var tasks = Others(node, slot).Count();
         return request.Strategy switch
         {
-            SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized => [(ulong)TasksOf(request, slot, [node]), failures, ShareOf(node, held), (ulong)tasks],
-            SchedulingStrategy.Binpack => [uint.MaxValue - ShareOf(node, held + need), uint.MaxValue - (ulong)tasks, failures],
+            SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized => [(ulong)CountTasks(request, slot, [node]), failures, GetShare(node, held), (ulong)tasks],
+            SchedulingStrategy.Binpack => [uint.MaxValue - GetShare(node, held + need), uint.MaxValue - (ulong)tasks, failures],
             SchedulingStrategy.RoundRobin => [TurnsUntil(node, cursor)],
-            SchedulingStrategy.Epvm => [BitConverter.DoubleToUInt64Bits(CostOf(node, request, held, tasks)) >> 12],
+            SchedulingStrategy.Epvm => [BitConverter.DoubleToUInt64Bits(GetCost(node, request, held, tasks)) >> 12],
             _ => throw new ArgumentOutOfRangeException(nameof(request)),
         };
     }
@@ -211,11 +211,11 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     }
 
     // Beyond about twice what there is, one share is like the other.
-    private static ulong ShareOf(Node node, ResourceAmount held) => Math.Min(2_097_151, Math.Max(
+    private static ulong GetShare(Node node, ResourceAmount held) => Math.Min(2_097_151, Math.Max(
         (ulong)(held.CpuNanos * 1_000_000.0 / (node.Facts.Cpus * 1_000_000_000L)),
         (ulong)(held.MemoryBytes * 1_000_000.0 / node.Facts.MemoryBytes)));
 
-    private double CostOf(Node node, PlacementRequest request, ResourceAmount held, int tasks)
+    private double GetCost(Node node, PlacementRequest request, ResourceAmount held, int tasks)
     {
         var placedNow = _cpuPlaced.GetValueOrDefault(node.Name);
         var scale = Math.Pow(2, 0.8);

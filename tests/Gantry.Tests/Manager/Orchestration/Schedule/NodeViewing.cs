@@ -10,7 +10,7 @@ internal static class NodeViewing
     extension(SchedulerNode)
     {
         /// <summary>Adds up what <paramref name="tasks"/> hold. The store's indexes know the same of what is stored.</summary>
-        public static SchedulerNode For(Node node, IReadOnlyList<PlacedTask> tasks) => new(node)
+        public static SchedulerNode Create(Node node, IReadOnlyList<PlacedTask> tasks) => new(node)
         {
             Held = new ComputeResources(tasks.Sum(task => task.Reservation.CpuNanos), tasks.Sum(task => task.Reservation.MemoryBytes)),
             HeldDiskBytes = tasks.Sum(task => task.DiskBytes),

@@ -16,7 +16,7 @@ public sealed class PendingTaskSchedulerTests
 
     public PendingTaskSchedulerTests()
     {
-        _tx.Put(new ClusterSettings(_samples.Ids.NextCluster(), SampleObjects.Time));
+        _tx.Put(new ClusterSettings(_samples.Ids.CreateClusterId(), SampleObjects.Time));
         _tx.Put(_samples.Node("n1"));
     }
 
@@ -41,7 +41,7 @@ public sealed class PendingTaskSchedulerTests
 
         Place();
 
-        Assert.Equal(["n1", "n2"], new[] { first, second }.Select(NodeOf).Order());
+        Assert.Equal(["n1", "n2"], new[] { first, second }.Select(GetNode).Order());
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class PendingTaskSchedulerTests
         _tx.Put(held with { Desired = DesiredTaskState.Shutdown, Observed = held.Observed with { State = TaskState.Shutdown } });
         Place();
 
-        Assert.Equal("n1", NodeOf(second));
+        Assert.Equal("n1", GetNode(second));
     }
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class PendingTaskSchedulerTests
 
     private void Place() => PendingTaskScheduler.Apply(_tx, _tx.State.WaitingServices, SampleObjects.Time, (_, _) => { });
 
-    private string? NodeOf(TaskId id) => _tx.Find(id)!.NodeId is { } node ? _tx.State.Find(node)!.Name : null;
+    private string? GetNode(TaskId id) => _tx.Find(id)!.NodeId is { } node ? _tx.State.Find(node)!.Name : null;
 
     private TaskId Waiting(int slot, string name = "web")
     {

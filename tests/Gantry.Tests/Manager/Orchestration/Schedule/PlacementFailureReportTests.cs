@@ -23,7 +23,7 @@ public sealed class PlacementFailureReportTests
             Reservation = new ComputeResources(MemoryBytes: 4 * PlacementFixture.GiB),
         };
 
-        var unplaced = PlacementFixture.Refused(request, nodes);
+        var unplaced = PlacementFixture.AssertUnschedulable(request, nodes);
 
         Assert.Equal("d: reserve at most 3 GiB of memory", unplaced.SuggestedChange?.Text);
         Assert.Equal(
@@ -45,7 +45,7 @@ public sealed class PlacementFailureReportTests
     public void Two_changes_are_told_together_when_no_single_one_will_do() =>
         Assert.Equal(
             "n1: reserve at most 1 GiB of memory and free port 8080/tcp, in use by shop_old.1",
-            PlacementFixture.Refused(
+            PlacementFixture.AssertUnschedulable(
                 PlacementFixture.Request(1) with
                 {
                     Reservation = new ComputeResources(MemoryBytes: 2 * PlacementFixture.GiB),
@@ -58,7 +58,7 @@ public sealed class PlacementFailureReportTests
     {
         var request = PlacementFixture.Request(1) with { Reservation = new ComputeResources(CpuNanos: 5_000_000_000), ExplainedNodes = 3 };
 
-        var unplaced = PlacementFixture.Refused(request, PlacementFixture.Nodes(20));
+        var unplaced = PlacementFixture.AssertUnschedulable(request, PlacementFixture.Nodes(20));
 
         Assert.Equal(["n1", "n10", "n11"], unplaced.Refusals.Select(refusal => refusal.Node));
         Assert.StartsWith("0 of 20 nodes suitable (cpu 20)", unplaced.Summary, StringComparison.Ordinal);
@@ -67,7 +67,7 @@ public sealed class PlacementFailureReportTests
     [Fact]
     public void A_cluster_without_nodes_says_so()
     {
-        var unplaced = PlacementFixture.Refused(PlacementFixture.Request(1));
+        var unplaced = PlacementFixture.AssertUnschedulable(PlacementFixture.Request(1));
 
         Assert.Equal("the cluster has no nodes", unplaced.Summary);
         Assert.Empty(unplaced.Refusals);

@@ -12,13 +12,13 @@ internal static class PlacementFixture
     public const long GiB = 1024 * MiB;
 
     private static readonly DateTimeOffset Start = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
-    private static readonly IdGenerator Ids = IdGenerator.Seeded(7);
+    private static readonly IdGenerator Ids = IdGenerator.CreateSeeded(7);
 
     public static DateTimeOffset Now => Start;
 
     public static SchedulerNode Node(string name, int cpus = 4, long memoryBytes = 8 * GiB, params string[] labels) =>
         new(new Node(
-            Ids.NextNode(),
+            Ids.CreateNodeId(),
             name,
             NodeState.Ready,
             NodeAvailability.Active,
@@ -39,18 +39,18 @@ internal static class PlacementFixture
 
     public static PendingTask[] Slots(int count) => [.. Enumerable.Range(1, count).Select(Slot)];
 
-    public static PendingTask Slot(int slot) => new(Ids.NextTask(), slot);
+    public static PendingTask Slot(int slot) => new(Ids.CreateTaskId(), slot);
 
     public static PlacedTask Held(SchedulerNode node, string service, ComputeResources reservation) =>
-        new(Ids.NextTask(), service, node.Node.Id, reservation);
+        new(Ids.CreateTaskId(), service, node.Node.Id, reservation);
 
     /// <summary>Node names in the order of the slots; a dash for a slot without one.</summary>
-    public static string[] NamesOf(PlacementResult result, params SchedulerNode[] nodes) =>
+    public static string[] GetNames(PlacementResult result, params SchedulerNode[] nodes) =>
     [
         .. from decision in result.Decisions
            select decision is PlacementDecision.Scheduled placed ? nodes.Single(node => node.Node.Id == placed.Node).Node.Name : "-",
     ];
 
-    public static PlacementDecision.Unschedulable Refused(PlacementRequest request, params SchedulerNode[] nodes) =>
+    public static PlacementDecision.Unschedulable AssertUnschedulable(PlacementRequest request, params SchedulerNode[] nodes) =>
         Assert.IsType<PlacementDecision.Unschedulable>(Assert.Single(new TaskPlacer(nodes).Place(request).Decisions));
 }

@@ -22,8 +22,8 @@ public sealed class PlacerPropertyTests
                 var result = placer.Place(request);
 
                 Assert.True(
-                    expected.SequenceEqual(NamesOf(cluster, result)) && cursor == result.RoundRobinCursor,
-                    $"{cluster}, request {i} ({request.Strategy}): expected {string.Join(' ', expected)}, is {string.Join(' ', NamesOf(cluster, result))}");
+                    expected.SequenceEqual(GetNames(cluster, result)) && cursor == result.RoundRobinCursor,
+                    $"{cluster}, request {i} ({request.Strategy}): expected {string.Join(' ', expected)}, is {string.Join(' ', GetNames(cluster, result))}");
             }
         }
     }
@@ -66,13 +66,13 @@ public sealed class PlacerPropertyTests
             var second = new TaskPlacer(cluster.Views(shuffle: 2));
             foreach (var request in cluster.Requests)
             {
-                var turned = request with { Slots = [.. request.Slots.Reverse().Select(Renamed)] };
+                var turned = request with { Slots = [.. request.Slots.Reverse().Select(Rename)] };
 
-                Assert.Equal(NamesOf(cluster, first.Place(request)), NamesOf(cluster, second.Place(turned)).Reverse());
+                Assert.Equal(GetNames(cluster, first.Place(request)), GetNames(cluster, second.Place(turned)).Reverse());
             }
         }
 
-        static PendingTask Renamed(PendingTask slot) => slot with { Task = PlacementFixture.Slot(slot.Slot).Task };
+        static PendingTask Rename(PendingTask slot) => slot with { Task = PlacementFixture.Slot(slot.Slot).Task };
     }
 
     [Fact]
@@ -108,14 +108,14 @@ public sealed class PlacerPropertyTests
             {
                 var explained = explaining.Place(request with { RunnersUp = 3 });
 
-                Assert.Equal(NamesOf(cluster, plain.Place(request)), NamesOf(cluster, explained));
+                Assert.Equal(GetNames(cluster, plain.Place(request)), GetNames(cluster, explained));
                 foreach (var placed in explained.Decisions.OfType<PlacementDecision.Scheduled>())
                     Assert.Equal(placed.Node, placed.Scores[0].NodeId);
             }
         }
     }
 
-    private static string?[] NamesOf(RandomCluster cluster, PlacementResult result) =>
+    private static string?[] GetNames(RandomCluster cluster, PlacementResult result) =>
     [
         .. from decision in result.Decisions
            let node = (decision as PlacementDecision.Scheduled)?.Node

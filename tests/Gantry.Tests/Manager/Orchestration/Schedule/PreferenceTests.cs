@@ -74,5 +74,5 @@ public sealed class PreferenceTests
     private static Placement Prefer(params (string Constraint, int Weight)[] preferences) =>
         Placement.Anywhere with { Preferences = [.. preferences.Select(p => new NodePreference(p.Constraint, p.Weight))] };
 
-    private static string[] Places(PlacementRequest request, params SchedulerNode[] nodes) => PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes);
+    private static string[] Places(PlacementRequest request, params SchedulerNode[] nodes) => PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes);
 }

@@ -20,7 +20,7 @@ internal sealed class RandomCluster
     {
         _seed = seed;
         _random = new Random(seed);
-        _ids = IdGenerator.Seeded(seed);
+        _ids = IdGenerator.CreateSeeded(seed);
         Nodes = [.. Enumerable.Range(0, _random.Next(20) == 0 ? _random.Next(50, 100) : _random.Next(1, 30)).Select(NextNode)];
         Tasks = [.. Enumerable.Range(0, _random.Next(2 * Nodes.Count)).Select(_ => NextTask())];
         Volumes = [.. from name in VolumeNames
@@ -44,19 +44,19 @@ internal sealed class RandomCluster
 
     public static readonly DiscreteResource Disks = new("SSD", 1);
 
-    public static int FailuresOf(string service, Node node) =>
-        Math.Max(0, (int)(StableHash.Of(service, node.Name, 1) % 24) - 17);
+    public static int GetFailures(string service, Node node) =>
+        Math.Max(0, (int)(StableHash.Compute(service, node.Name, 1) % 24) - 17);
 
     /// <summary>In an order that differs from seed to seed and from <see cref="Nodes"/>.</summary>
     public IReadOnlyList<SchedulerNode> Views(int shuffle)
     {
         var random = new Random(shuffle);
-        return [.. Nodes.Select(ViewOf).OrderBy(_ => random.Next())];
+        return [.. Nodes.Select(GetView).OrderBy(_ => random.Next())];
     }
 
     public override string ToString() => $"cluster {_seed}";
 
-    private SchedulerNode ViewOf(Node node) => SchedulerNode.For(node, [.. Tasks.Where(task => task.Node == node.Id)]) with
+    private SchedulerNode GetView(Node node) => SchedulerNode.Create(node, [.. Tasks.Where(task => task.Node == node.Id)]) with
     {
         Volumes = [.. Volumes.Where(volume => volume.Nodes.Contains(node.Name)).Select(volume => volume.Name)],
     };
@@ -66,7 +66,7 @@ internal sealed class RandomCluster
     [
         .. from node in Nodes
            let tasks = Tasks.Count(task => task.Service == service && task.Node == node.Id && task.IsLive)
-           let failures = FailuresOf(service, node)
+           let failures = GetFailures(service, node)
            where tasks > 0 || failures > 0
            select new TaskCountOnNode(node.Id, tasks, failures),
     ];
@@ -79,7 +79,7 @@ internal sealed class RandomCluster
         if (_random.Next(3) > 0)
             labels["rack"] = Pick(["a", "b"]);
         return new Node(
-            _ids.NextNode(),
+            _ids.CreateNodeId(),
             $"n{index}-{_seed}",
             _random.Next(12) == 0 ? NodeState.Down : NodeState.Ready,
             _random.Next(12) == 0 ? NodeAvailability.Drain : NodeAvailability.Active,
@@ -87,7 +87,7 @@ internal sealed class RandomCluster
             new ReportedNodeProperties("linux", _random.Next(6) == 0 ? "arm64" : "amd64", "20.10", "1.41", Pick([2, 4, 8]), Pick([4, 8]) * PlacementFixture.GiB, 0)
             {
                 Gpus = Pick<int?>([null, 0, 1, 4]),
-                GenericResources = GenericResourceDictionary.Of([("SSD", _random.Next(4))]),
+                GenericResources = GenericResourceDictionary.Create([("SSD", _random.Next(4))]),
             },
             index,
             PlacementFixture.Now)
@@ -97,7 +97,7 @@ internal sealed class RandomCluster
         };
     }
 
-    private PlacedTask NextTask() => new(_ids.NextTask(), Pick(Services), Pick(Nodes).Id, NextReservation())
+    private PlacedTask NextTask() => new(_ids.CreateTaskId(), Pick(Services), Pick(Nodes).Id, NextReservation())
     {
         IsLive = _random.Next(4) > 0,
         HostPorts = NextPorts(),
@@ -161,7 +161,7 @@ internal sealed class RandomCluster
 
     private PendingTask NextSlot(int slot, bool mayReplace, Queue<PlacedTask> free)
     {
-        var request = new PendingTask(_ids.NextTask(), slot);
+        var request = new PendingTask(_ids.CreateTaskId(), slot);
         if (mayReplace && _random.Next(3) == 0 && free.TryDequeue(out var task))
             request = request with { Replaces = [task] };
         return _random.Next(10) switch

@@ -13,7 +13,7 @@ public sealed class RoundRobinTests
 
         var result = new TaskPlacer(nodes).Place(request);
 
-        Assert.Equal(["c", "d", "a"], PlacementFixture.NamesOf(result, nodes));
+        Assert.Equal(["c", "d", "a"], PlacementFixture.GetNames(result, nodes));
         Assert.Equal("a", result.RoundRobinCursor);
     }
 
@@ -28,7 +28,7 @@ public sealed class RoundRobinTests
             Reservation = new ComputeResources(CpuNanos: 2_000_000_000),
         };
 
-        Assert.Equal(["d", "a"], PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes));
+        Assert.Equal(["d", "a"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes));
     }
 
     [Fact]

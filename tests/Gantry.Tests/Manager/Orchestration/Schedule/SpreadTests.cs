@@ -11,7 +11,7 @@ public sealed class SpreadTests
     {
         var nodes = PlacementFixture.Nodes(3);
 
-        var names = PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(PlacementFixture.Request(9)), nodes);
+        var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(9)), nodes);
 
         Assert.Equal([3, 3, 3], nodes.Select(node => names.Count(name => name == node.Node.Name)));
     }
@@ -22,7 +22,7 @@ public sealed class SpreadTests
         var nodes = PlacementFixture.Nodes(4);
         var placer = new TaskPlacer(nodes);
 
-        var names = PlacementFixture.NamesOf(placer.Place(PlacementFixture.Request(2)), nodes).Concat(PlacementFixture.NamesOf(placer.Place(PlacementFixture.Request(2)), nodes));
+        var names = PlacementFixture.GetNames(placer.Place(PlacementFixture.Request(2)), nodes).Concat(PlacementFixture.GetNames(placer.Place(PlacementFixture.Request(2)), nodes));
 
         Assert.Equal(4, names.Distinct().Count());
     }
@@ -36,7 +36,7 @@ public sealed class SpreadTests
             PlacementFixture.Node("full") with { Tasks = 40, Held = new ComputeResources(CpuNanos: 3_900_000_000) },
         ];
 
-        Assert.Equal(["full"], PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(PlacementFixture.Request(1).Having((nodes[0], 1, 0))), nodes));
+        Assert.Equal(["full"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(1).Having((nodes[0], 1, 0))), nodes));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class SpreadTests
             PlacementFixture.Node("few") with { Tasks = 4 },
         ];
 
-        Assert.Equal(["few", "many", "full", "failed"], PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(PlacementFixture.Request(4).Having((nodes[0], 0, 2))), nodes));
+        Assert.Equal(["few", "many", "full", "failed"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(4).Having((nodes[0], 0, 2))), nodes));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class SpreadTests
             PlacementFixture.Node("both-50") with { Held = new ComputeResources(CpuNanos: 2_000_000_000, MemoryBytes: 4 * PlacementFixture.GiB) },
         ];
 
-        Assert.Equal(["both-50"], PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(PlacementFixture.Request(1)), nodes));
+        Assert.Equal(["both-50"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(1)), nodes));
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class SpreadTests
         ];
         var request = PlacementFixture.Request(8) with { Placement = new Placement([], ["node.labels.zone", "node.labels.rack"]) };
 
-        var names = PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes);
+        var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes);
 
         Assert.Equal([1, 1, 2, 4], nodes.Select(node => names.Count(name => name == node.Node.Name)));
     }
@@ -96,7 +96,7 @@ public sealed class SpreadTests
             Reservation = new ComputeResources(CpuNanos: 1_000_000_000),
         };
 
-        var names = PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes);
+        var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes);
 
         Assert.Equal([1, 5], nodes.Select(node => names.Count(name => name == node.Node.Name)));
     }
@@ -113,6 +113,6 @@ public sealed class SpreadTests
         ];
         var request = PlacementFixture.Request(1) with { Placement = new Placement([], ["node.labels.zone"]) };
 
-        Assert.Equal(["us"], PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request.Having((nodes[0], 2, 0), (nodes[2], 1, 0))), nodes));
+        Assert.Equal(["us"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request.Having((nodes[0], 2, 0), (nodes[2], 1, 0))), nodes));
     }
 }

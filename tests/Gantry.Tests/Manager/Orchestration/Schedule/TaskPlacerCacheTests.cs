@@ -47,11 +47,11 @@ public sealed class TaskPlacerCacheTests
     {
         var state = Cluster(new SampleObjects());
         var kept = new TaskPlacerCache();
-        var first = kept.On(state);
-        kept.Rest();
-        Assert.Same(first, kept.On(state));
+        var first = kept.BeginCycle(state);
+        kept.EndCycle();
+        Assert.Same(first, kept.BeginCycle(state));
 
-        Assert.NotSame(first, kept.On(state));
+        Assert.NotSame(first, kept.BeginCycle(state));
     }
 
     private static List<string> PlacesIn(Snapshot state) =>
@@ -66,7 +66,7 @@ public sealed class TaskPlacerCacheTests
 
     private static Snapshot Cluster(SampleObjects samples) => Next(Snapshot.Empty, tx =>
     {
-        tx.Put(new ClusterSettings(samples.Ids.NextCluster(), SampleObjects.Time));
+        tx.Put(new ClusterSettings(samples.Ids.CreateClusterId(), SampleObjects.Time));
         for (var i = 1; i <= Nodes; i++)
             tx.Put(samples.Node($"n{i}") with { Facts = ReportedNodeProperties.Unknown with { Cpus = 4, MemoryBytes = MemoryOfNode } });
         Put(tx, samples, "plain", container => container);

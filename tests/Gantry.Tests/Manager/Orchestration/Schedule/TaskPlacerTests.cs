@@ -20,7 +20,7 @@ public sealed class TaskPlacerTests
         ];
         var request = PlacementFixture.Request(2) with { Strategy = strategy, Reservation = new ComputeResources(CpuNanos: 1_000_000_000) };
 
-        var names = PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request.Having((nodes[0], 0, 5), (nodes[1], 3, 0))), nodes);
+        var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request.Having((nodes[0], 0, 5), (nodes[1], 3, 0))), nodes);
 
         Assert.Equal(["b", "a"], names);
     }
@@ -36,7 +36,7 @@ public sealed class TaskPlacerTests
             Reservation = new ComputeResources(CpuNanos: 4_000_000_000),
         };
 
-        Assert.Equal(["n2", "n1"], PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request), nodes));
+        Assert.Equal(["n2", "n1"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes));
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class TaskPlacerTests
         ];
         var request = PlacementFixture.Request(0) with { Slots = [PlacementFixture.Slot(1) with { Preferred = nodes[0].Node.Id }] };
 
-        Assert.Equal(["good"], PlacementFixture.NamesOf(new TaskPlacer(nodes).Place(request.Having((nodes[0], 0, 5))), nodes));
+        Assert.Equal(["good"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request.Having((nodes[0], 0, 5))), nodes));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class TaskPlacerTests
             Reservation = new ComputeResources(CpuNanos: 1_000_000_000),
         };
 
-        var unplaced = PlacementFixture.Refused(request, nodes[0], full, nodes[2]);
+        var unplaced = PlacementFixture.AssertUnschedulable(request, nodes[0], full, nodes[2]);
 
         Assert.Equal("n2: cpu: needs 1, 0 of 4 cores free", Assert.Single(unplaced.Refusals).ToString());
     }
@@ -74,12 +74,12 @@ public sealed class TaskPlacerTests
         var reservation = new ComputeResources(CpuNanos: 4_000_000_000);
         var empty = PlacementFixture.Node("n1");
         var old = PlacementFixture.Held(empty, "shop_web", reservation) with { HostPorts = [new PublishedPort(80, 8080, Mode: PublishMode.Host)] };
-        var node = SchedulerNode.For(empty.Node, [old]);
+        var node = SchedulerNode.Create(empty.Node, [old]);
         var request = PlacementFixture.Request(2) with { Reservation = reservation, HostPorts = old.HostPorts };
         var replacing = request with { Slots = [PlacementFixture.Slot(1) with { Replaces = [old] }, PlacementFixture.Slot(2)] };
 
-        Assert.Equal(["n1", "-"], PlacementFixture.NamesOf(new TaskPlacer([node]).Place(replacing), node));
-        Assert.Equal(["-", "-"], PlacementFixture.NamesOf(new TaskPlacer([node]).Place(request), node));
+        Assert.Equal(["n1", "-"], PlacementFixture.GetNames(new TaskPlacer([node]).Place(replacing), node));
+        Assert.Equal(["-", "-"], PlacementFixture.GetNames(new TaskPlacer([node]).Place(request), node));
     }
 
     [Fact]
@@ -89,14 +89,14 @@ public sealed class TaskPlacerTests
         var empty = PlacementFixture.Node("n1");
         var first = PlacementFixture.Held(empty, "shop_web", half);
         var second = PlacementFixture.Held(empty, "shop_web", half);
-        var node = SchedulerNode.For(empty.Node, [first, second]);
+        var node = SchedulerNode.Create(empty.Node, [first, second]);
         var request = PlacementFixture.Request(0) with
         {
             Reservation = half,
             Slots = [PlacementFixture.Slot(1) with { Replaces = [first] }, PlacementFixture.Slot(2) with { Replaces = [second] }, PlacementFixture.Slot(3)],
         };
 
-        Assert.Equal(["n1", "n1", "-"], PlacementFixture.NamesOf(new TaskPlacer([node]).Place(request), node));
+        Assert.Equal(["n1", "n1", "-"], PlacementFixture.GetNames(new TaskPlacer([node]).Place(request), node));
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class TaskPlacerTests
             PlacementFixture.Node("c"),
         ];
 
-        var eligible = new TaskPlacer(nodes).Eligible(PlacementFixture.Request(0) with { Reservation = new ComputeResources(CpuNanos: 2_000_000_000) });
+        var eligible = new TaskPlacer(nodes).FindEligibleNodes(PlacementFixture.Request(0) with { Reservation = new ComputeResources(CpuNanos: 2_000_000_000) });
 
         Assert.Equal([nodes[2].Node.Id, nodes[3].Node.Id], eligible.Nodes);
         Assert.Equal(
@@ -130,7 +130,7 @@ public sealed class TaskPlacerTests
         ];
 
         var request = PlacementFixture.Request(0, "shop_agent") with { Reservation = new ComputeResources(CpuNanos: 4_000_000_000) };
-        var eligible = new TaskPlacer(nodes).Eligible(request.Having([.. nodes.Select(node => (node, 1, 0))]));
+        var eligible = new TaskPlacer(nodes).FindEligibleNodes(request.Having([.. nodes.Select(node => (node, 1, 0))]));
 
         Assert.Equal(nodes.Take(3).Select(node => node.Node.Id), eligible.Nodes);
         Assert.Equal("drained: drained", Assert.Single(eligible.Refusals).ToString());
@@ -138,7 +138,7 @@ public sealed class TaskPlacerTests
         SchedulerNode Having(string name, Func<Node, Node> change)
         {
             var empty = PlacementFixture.Node(name);
-            return SchedulerNode.For(change(empty.Node), [PlacementFixture.Held(empty, "shop_agent", new ComputeResources(CpuNanos: 4_000_000_000))]);
+            return SchedulerNode.Create(change(empty.Node), [PlacementFixture.Held(empty, "shop_agent", new ComputeResources(CpuNanos: 4_000_000_000))]);
         }
     }
 

@@ -28,7 +28,7 @@ public sealed class TournamentTreeTests
             var least = keys.Min();
             Assert.Equal(least, tree.Least);
             if (least != TournamentTree.None)
-                Assert.Equal(Enumerable.Range(0, count).Select(i => (start + i) % count).First(i => keys[i] == least), tree.FirstLeast(start));
+                Assert.Equal(Enumerable.Range(0, count).Select(i => (start + i) % count).First(i => keys[i] == least), tree.FindFirstMin(start));
         }
     }
 
@@ -46,6 +46,6 @@ public sealed class TournamentTreeTests
         tree.Build();
 
         Assert.Equal(9UL, tree.Least);
-        Assert.Equal(2, tree.FirstLeast(0));
+        Assert.Equal(2, tree.FindFirstMin(0));
     }
 }

@@ -24,7 +24,7 @@ public sealed class OpenApiDocumentTests
     [Fact]
     public async Task A_header_stands_with_a_route_where_it_is_read_and_nowhere_else()
     {
-        await using var rig = await DryRunTests.PreparedAsync();
+        await using var rig = await DryRunTests.PrepareRigAsync();
 
         // Prefer refuses nothing: it only shortens an answer.
         var operations = (await OperationsAsync(rig)).Select(o => o with { Headers = [.. o.Headers.Where(h => h != "Prefer")] }).ToList();
@@ -47,7 +47,7 @@ public sealed class OpenApiDocumentTests
     [Fact]
     public async Task What_can_be_watched_says_that_it_answers_with_events()
     {
-        await using var rig = await DryRunTests.PreparedAsync();
+        await using var rig = await DryRunTests.PrepareRigAsync();
 
         foreach (var operation in (await OperationsAsync(rig)).Where(o => o.Method == "GET"))
         {
@@ -62,7 +62,7 @@ public sealed class OpenApiDocumentTests
     [Fact]
     public async Task Every_status_that_a_problem_has_stands_where_it_can_occur()
     {
-        await using var rig = await DryRunTests.PreparedAsync();
+        await using var rig = await DryRunTests.PrepareRigAsync();
         var operations = await OperationsAsync(rig);
         int[] ofAnyRoute = [400, 401, 403, 421, 500];
         int[] ofChanges = [404, 409, 412, 413, 422, 503, 507];
@@ -83,11 +83,11 @@ public sealed class OpenApiDocumentTests
         using var document = JsonDocument.Parse(await OpenApiDocumentBuilder.WriteAsync(rig.App.Services, Ct));
         var schemas = document.RootElement.GetProperty("components").GetProperty("schemas");
 
-        Assert.Equal("How one task of a deployment failed.", DescriptionOf(schemas.GetProperty("TaskFailure")));
-        Assert.Equal("Its name, for example `shop_web.1`.", DescriptionOf(schemas.GetProperty("TaskFailure").GetProperty("properties").GetProperty("task")));
-        Assert.Equal("A list returned by the API.", DescriptionOf(schemas.GetProperty("ListResponseOfEventItem")));
+        Assert.Equal("How one task of a deployment failed.", GetDescription(schemas.GetProperty("TaskFailure")));
+        Assert.Equal("Its name, for example `shop_web.1`.", GetDescription(schemas.GetProperty("TaskFailure").GetProperty("properties").GetProperty("task")));
+        Assert.Equal("A list returned by the API.", GetDescription(schemas.GetProperty("ListResponseOfEventItem")));
 
-        static string? DescriptionOf(JsonElement schema) => schema.GetProperty("description").GetString();
+        static string? GetDescription(JsonElement schema) => schema.GetProperty("description").GetString();
     }
 
     [Theory]
@@ -143,7 +143,7 @@ public sealed class OpenApiDocumentTests
     private static async Task<string> PathAsync(ApiRig rig, Operation operation)
     {
         var deployment = (await rig.GetAsync("/v1/deployments", ApiJsonContext.Default.ListResponseDeployment)).Items[0].Id.ToString();
-        return DryRunTests.Filled(operation.Pattern)
+        return DryRunTests.FillPattern(operation.Pattern)
             .Replace("{task}", "shop_web.1", StringComparison.Ordinal)
             .Replace("{deployment}", deployment, StringComparison.Ordinal)
             .Replace("{volume}", "shop_data", StringComparison.Ordinal)
@@ -161,18 +161,18 @@ public sealed class OpenApiDocumentTests
                select new Operation(
                    method.Name.ToUpperInvariant(),
                    path.Name,
-                   ParametersOf(method.Value, "header"),
-                   ParametersOf(method.Value, "query"),
+                   GetParameters(method.Value, "header"),
+                   GetParameters(method.Value, "query"),
                    [.. responses.Select(r => int.Parse(r.Name))],
-                   [.. responses.Where(r => r.Name == "200").SelectMany(r => ContentOf(r.Value))]),
+                   [.. responses.Where(r => r.Name == "200").SelectMany(r => GetContent(r.Value))]),
         ];
     }
 
-    private static IReadOnlyList<string> ParametersOf(JsonElement operation, string place) => operation.TryGetProperty("parameters", out var parameters)
+    private static IReadOnlyList<string> GetParameters(JsonElement operation, string place) => operation.TryGetProperty("parameters", out var parameters)
         ? [.. parameters.EnumerateArray().Where(p => p.GetProperty("in").GetString() == place).Select(p => p.GetProperty("name").GetString()!).Order(StringComparer.Ordinal)]
         : [];
 
-    private static IEnumerable<string> ContentOf(JsonElement response) =>
+    private static IEnumerable<string> GetContent(JsonElement response) =>
         response.TryGetProperty("content", out var content) ? content.EnumerateObject().Select(c => c.Name) : [];
 
     private sealed record Operation(

@@ -75,7 +75,7 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts dead
             }
             catch (TimeoutException)
             {
-                throw EngineException.DeadlinePassed(call, Address, limit);
+                throw EngineException.CreateTimeout(call, Address, limit);
             }
         }
 
@@ -103,14 +103,14 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts dead
     }
 
     public static EngineException Broken(EngineCallDescription call) =>
-        EngineException.Unreachable(call, Address, "the connection broke", cause: null);
+        EngineException.CreateUnreachable(call, Address, "the connection broke", cause: null);
 
     private (Task? Hang, Task Broken) State(EngineCallDescription call)
     {
         lock (_lock)
         {
             return _isDown
-                ? throw EngineException.Unreachable(call, Address, "no process is listening on the socket", cause: null)
+                ? throw EngineException.CreateUnreachable(call, Address, "no process is listening on the socket", cause: null)
                 : (_hang?.Task, _broken.Task);
         }
     }

@@ -193,7 +193,7 @@ internal sealed class SimulatedContainer(
     private NetworkSettings Addresses() => new()
     {
         Networks = Endpoints.ToDictionary(),
-        Ports = IsRunning ? SimulatedHostResourceAllocator.Published(body) : null,
+        Ports = IsRunning ? SimulatedHostResourceAllocator.PublishPorts(body) : null,
     };
 
     private void PlanHealth()

@@ -17,8 +17,8 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         string name, CreateContainerRequest body, string? platform, CancellationToken ct)
     {
         var call = new EngineCallDescription("create container", name);
-        body = UnsupportedFieldValidator.Fitting(body, SimulatedEngine.Version);
-        UnsupportedFieldValidator.Demand(call, SimulatedEngine.Version, UnsupportedFieldValidator.Of(body));
+        body = UnsupportedFieldValidator.RemoveUnsupported(body, SimulatedEngine.Version);
+        UnsupportedFieldValidator.EnsureSupported(call, SimulatedEngine.Version, UnsupportedFieldValidator.GetVersionedFields(body));
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
@@ -207,7 +207,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         return new ContainerExit(found.ExitCode);
     }
 
-    public async IAsyncEnumerable<OutputFrame> LogsAsync(
+    public async IAsyncEnumerable<OutputFrame> ReadLogsAsync(
         string container, ContainerLogQuery query, [EnumeratorCancellation] CancellationToken ct)
     {
         var call = new EngineCallDescription("read the logs of container", container);

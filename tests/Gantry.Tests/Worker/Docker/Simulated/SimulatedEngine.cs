@@ -113,20 +113,20 @@ internal sealed class SimulatedEngine : IEngine
         return Version;
     }
 
-    public async Task<EngineVersion> VersionAsync(CancellationToken ct)
+    public async Task<EngineVersion> GetVersionAsync(CancellationToken ct)
     {
         await Gate.EnterAsync(new EngineCallDescription("return its version"), ct);
         return new EngineVersion { Version = Info.ServerVersion ?? "", ApiVersion = Version.ToString(), Os = "linux", Arch = "amd64" };
     }
 
-    public async Task<EngineInfo> InfoAsync(CancellationToken ct)
+    public async Task<EngineInfo> GetInfoAsync(CancellationToken ct)
     {
         await Gate.EnterAsync(new EngineCallDescription("return its system information"), ct);
         return Info;
     }
 
     public Task<byte[]> GetSecretAsync(string plugin, SecretProviderRequest request, CancellationToken ct) =>
-        throw EngineException.Refused(null, new EngineCallDescription("get a secret from plug-in", plugin), "it is not installed on this node");
+        throw EngineException.CreateRefused(null, new EngineCallDescription("get a secret from plug-in", plugin), "it is not installed on this node");
 
     public async Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct)
     {
@@ -136,6 +136,6 @@ internal sealed class SimulatedEngine : IEngine
             throw SimulatedErrorFactory.ServerError(call, $"login attempt to https://{login.Server}/v2/ failed with status: 401 Unauthorized");
     }
 
-    public IAsyncEnumerable<EngineEvent> EventsAsync(EngineObjectFilter filter, EngineTimestamp? since, CancellationToken ct) =>
+    public IAsyncEnumerable<EngineEvent> WatchEventsAsync(EngineObjectFilter filter, EngineTimestamp? since, CancellationToken ct) =>
         _events.ListenAsync(filter, since, ct);
 }

@@ -7,20 +7,20 @@ namespace Gantry.Tests.Worker.Docker.Simulated;
 internal static class SimulatedErrorFactory
 {
     public static EngineException NotFound(EngineCallDescription call, string what) =>
-        EngineException.Refused(HttpStatusCode.NotFound, call, what);
+        EngineException.CreateRefused(HttpStatusCode.NotFound, call, what);
 
     public static EngineException NoSuchContainer(EngineCallDescription call, string container) =>
         NotFound(call, $"No such container: {container}");
 
     public static EngineException Conflict(EngineCallDescription call, string what) =>
-        EngineException.Refused(HttpStatusCode.Conflict, call, what);
+        EngineException.CreateRefused(HttpStatusCode.Conflict, call, what);
 
     public static EngineException Forbidden(EngineCallDescription call, string what) =>
-        EngineException.Refused(HttpStatusCode.Forbidden, call, what);
+        EngineException.CreateRefused(HttpStatusCode.Forbidden, call, what);
 
     public static EngineException BadRequest(EngineCallDescription call, string what) =>
-        EngineException.Refused(HttpStatusCode.BadRequest, call, what);
+        EngineException.CreateRefused(HttpStatusCode.BadRequest, call, what);
 
     public static EngineException ServerError(EngineCallDescription call, string what) =>
-        EngineException.Refused(HttpStatusCode.InternalServerError, call, what);
+        EngineException.CreateRefused(HttpStatusCode.InternalServerError, call, what);
 }

@@ -46,11 +46,11 @@ internal static class SimulatedHostResourceAllocator
             }
 
             taken.Add((network, address));
-            container.Endpoints[name] = Placed(container.Endpoints[name], network, address);
+            container.Endpoints[name] = AssignAddress(container.Endpoints[name], network, address);
         }
     }
 
-    public static EndpointSettings Placed(EndpointSettings endpoint, SimulatedNetwork network, string address) => endpoint with
+    public static EndpointSettings AssignAddress(EndpointSettings endpoint, SimulatedNetwork network, string address) => endpoint with
     {
         NetworkId = network.Id,
         Gateway = network.Gateway,
@@ -59,13 +59,13 @@ internal static class SimulatedHostResourceAllocator
     };
 
     /// <summary>As on the real engine, a binding counts only if its port is exposed.</summary>
-    public static IReadOnlyDictionary<string, IReadOnlyList<PortBinding>?> Published(CreateContainerRequest body) =>
+    public static IReadOnlyDictionary<string, IReadOnlyList<PortBinding>?> PublishPorts(CreateContainerRequest body) =>
         (body.HostConfig?.PortBindings ?? new Dictionary<string, IReadOnlyList<PortBinding>?>())
             .Where(binding => body.ExposedPorts?.ContainsKey(binding.Key) is true)
             .ToDictionary();
 
     private static IEnumerable<int> HostPorts(SimulatedContainer container) =>
-        Published(container.Body).Values
+        PublishPorts(container.Body).Values
             .SelectMany(bindings => bindings ?? [])
             .Where(b => !string.IsNullOrEmpty(b.HostPort))
             .Select(b => int.Parse(b.HostPort ?? "", CultureInfo.InvariantCulture));

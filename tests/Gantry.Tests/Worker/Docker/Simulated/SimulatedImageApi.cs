@@ -19,8 +19,8 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     {
         foreach (var (reference, found) in state.LocalImages)
         {
-            var id = IdOf(reference, found);
-            if (reference == ImageReferenceParser.WithTag(image) || id == image || DigestsOf(state, reference, found).Contains(image))
+            var id = GetId(reference, found);
+            if (reference == ImageReferenceParser.WithTag(image) || id == image || GetDigests(state, reference, found).Contains(image))
                 return (reference, id, found);
         }
 
@@ -37,8 +37,8 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
             return new ImageDetails
             {
                 Id = id,
-                RepoTags = TagsOf(reference),
-                RepoDigests = DigestsOf(state, reference, found),
+                RepoTags = GetTags(reference),
+                RepoDigests = GetDigests(state, reference, found),
                 Size = Bytes,
                 Os = "linux",
                 Architecture = "amd64",
@@ -57,9 +57,9 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
             [
                 .. state.LocalImages.Where(l => Matches(call, filter, l.Key)).Select(l => new ImageSummary
                 {
-                    Id = IdOf(l.Key, l.Value),
-                    RepoTags = TagsOf(l.Key),
-                    RepoDigests = DigestsOf(state, l.Key, l.Value),
+                    Id = GetId(l.Key, l.Value),
+                    RepoTags = GetTags(l.Key),
+                    RepoDigests = GetDigests(state, l.Key, l.Value),
                     Size = Bytes,
                 }),
             ];
@@ -101,7 +101,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         var call = new EngineCallDescription("get the registry digest of image", image);
         await state.Gate.EnterAsync(call, ct);
         var reference = ImageReferenceParser.WithTag(image);
-        return new DistributionInspectResponse { Descriptor = new ImageManifestDescriptor(IdOf(reference, Remote(call, reference))) };
+        return new DistributionInspectResponse { Descriptor = new ImageManifestDescriptor(GetId(reference, Remote(call, reference))) };
     }
 
     public async Task RemoveAsync(string image, bool force, CancellationToken ct)
@@ -173,22 +173,22 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         lock (state.Lock)
         {
             var remote = state.RemoteImages.GetValueOrDefault(reference) ?? SimulatedImage.FromReference(reference)
-                ?? state.RemoteImages.Where(r => ImageReferenceParser.WithDigest(r.Key, IdOf(r.Key, r.Value)) == reference).Select(r => r.Value).FirstOrDefault()
-                ?? throw SimulatedErrorFactory.NotFound(call, $"pull access denied for {ImageReferenceParser.NameOf(reference)}, repository does "
+                ?? state.RemoteImages.Where(r => ImageReferenceParser.WithDigest(r.Key, GetId(r.Key, r.Value)) == reference).Select(r => r.Value).FirstOrDefault()
+                ?? throw SimulatedErrorFactory.NotFound(call, $"pull access denied for {ImageReferenceParser.GetRepository(reference)}, repository does "
                     + "not exist or may require 'docker login': denied: requested access to the resource is denied");
             return remote.PullError is { } error ? throw SimulatedErrorFactory.NotFound(call, error) : remote;
         }
     }
 
     // An image pulled by its digest has no other name.
-    private static string IdOf(string reference, SimulatedImage image) =>
-        ImageReferenceParser.DigestOf(reference) ?? "sha256:" + SimulatedEngineState.Digest(reference + image.Content);
+    private static string GetId(string reference, SimulatedImage image) =>
+        ImageReferenceParser.GetDigest(reference) ?? "sha256:" + SimulatedEngineState.Digest(reference + image.Content);
 
-    private static IReadOnlyList<string> TagsOf(string reference) => ImageReferenceParser.HasDigest(reference) ? [] : [reference];
+    private static IReadOnlyList<string> GetTags(string reference) => ImageReferenceParser.HasDigest(reference) ? [] : [reference];
 
     // Images that were only added locally have no digest from a registry.
-    private static IReadOnlyList<string> DigestsOf(SimulatedEngineState state, string reference, SimulatedImage image) =>
+    private static IReadOnlyList<string> GetDigests(SimulatedEngineState state, string reference, SimulatedImage image) =>
         ImageReferenceParser.HasDigest(reference) || state.RemoteImages.ContainsKey(reference) || SimulatedImage.FromReference(reference) is not null
-            ? [ImageReferenceParser.WithDigest(reference, IdOf(reference, image))]
+            ? [ImageReferenceParser.WithDigest(reference, GetId(reference, image))]
             : [];
 }

@@ -18,7 +18,7 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
 
     public bool IsPredefined => body.Name is "bridge" or "host" or "none";
 
-    public string Gateway => body.Addressing?.Config?[0].Gateway ?? Text(Number(subnet.BaseAddress) + 1);
+    public string Gateway => body.Addressing?.Config?[0].Gateway ?? Format(Number(subnet.BaseAddress) + 1);
 
     /// <returns>Null if the wanted address is taken, or none is left.</returns>
     public string? Take(string? wanted)
@@ -31,7 +31,7 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
         for (var address = first; address <= last; address++)
         {
             if (address != gateway && _taken.Add(address))
-                return Text(address);
+                return Format(address);
         }
 
         return null;
@@ -72,6 +72,6 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
         ? System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes())
         : throw new NotSupportedException($"The simulated engine only supports IPv4, but {address} is not an IPv4 address.");
 
-    private static string Text(uint number) =>
+    private static string Format(uint number) =>
         new IPAddress([(byte)(number >> 24), (byte)(number >> 16), (byte)(number >> 8), (byte)number]).ToString();
 }

@@ -77,7 +77,7 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
             }
 
             var address = to.Take(endpoint.Addresses?.Ipv4Address) ?? throw SimulatedErrorFactory.Forbidden(call, "Address already in use");
-            member.Endpoints[to.Body.Name] = SimulatedHostResourceAllocator.Placed(endpoint, to, address);
+            member.Endpoints[to.Body.Name] = SimulatedHostResourceAllocator.AssignAddress(endpoint, to, address);
         }
     }
 

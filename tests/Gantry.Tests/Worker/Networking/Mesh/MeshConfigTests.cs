@@ -18,25 +18,25 @@ public sealed class MeshConfigTests
 
     public MeshConfigTests()
     {
-        var ids = IdGenerator.Seeded(3);
-        _self = new MeshNode(ids.NextNode(), "n1", "192.0.2.1", "10.128.0.0/18") { PublicKey = "mine", Port = 51820 };
-        _other = new MeshNode(ids.NextNode(), "n2", "2001:db8::2", "10.128.64.0/18") { PublicKey = "other", Port = 51821 };
-        _keyless = new MeshNode(ids.NextNode(), "n3", "192.0.2.3", "10.128.128.0/18");
+        var ids = IdGenerator.CreateSeeded(3);
+        _self = new MeshNode(ids.CreateNodeId(), "n1", "192.0.2.1", "10.128.0.0/18") { PublicKey = "mine", Port = 51820 };
+        _other = new MeshNode(ids.CreateNodeId(), "n2", "2001:db8::2", "10.128.64.0/18") { PublicKey = "other", Port = 51821 };
+        _keyless = new MeshNode(ids.CreateNodeId(), "n3", "192.0.2.3", "10.128.128.0/18");
     }
 
     [Fact]
     public void A_node_without_a_key_is_reached_only_where_nothing_is_encrypted()
     {
-        Assert.Equal([_other], MeshConfig.Of(new AssignedMesh(IsEncrypted: true, [_self, _other, _keyless]), _self.Id, [])?.Others);
-        Assert.Equal([_other, _keyless], MeshConfig.Of(new AssignedMesh(IsEncrypted: false, [_self, _other, _keyless]), _self.Id, [])?.Others);
-        Assert.Null(MeshConfig.Of(new AssignedMesh(IsEncrypted: true, [_self]), _self.Id, []));
-        Assert.Null(MeshConfig.Of(new AssignedMesh(IsEncrypted: true, [_other]), _self.Id, []));
+        Assert.Equal([_other], MeshConfig.Create(new AssignedMesh(IsEncrypted: true, [_self, _other, _keyless]), _self.Id, [])?.Others);
+        Assert.Equal([_other, _keyless], MeshConfig.Create(new AssignedMesh(IsEncrypted: false, [_self, _other, _keyless]), _self.Id, [])?.Others);
+        Assert.Null(MeshConfig.Create(new AssignedMesh(IsEncrypted: true, [_self]), _self.Id, []));
+        Assert.Null(MeshConfig.Create(new AssignedMesh(IsEncrypted: true, [_other]), _self.Id, []));
     }
 
     [Fact]
     public void A_peer_may_send_only_from_its_own_range()
     {
-        var text = Plan().Configuration(Key);
+        var text = Plan().FormatWireGuardConfig(Key);
 
         Assert.Equal(
             "[Interface]\nPrivateKey = secret\nListenPort = 51820\n"
@@ -49,9 +49,9 @@ public sealed class MeshConfigTests
     {
         var mesh = new AssignedMesh(IsEncrypted: true, [_self with { Blocks = ["172.29.0.0/28"] }, _other with { Blocks = ["172.29.0.16/28", "172.30.0.0/28"] }]);
 
-        var plan = MeshConfig.Of(mesh, _self.Id, foreign: ["172.30.0.0/16"])!;
+        var plan = MeshConfig.Create(mesh, _self.Id, foreign: ["172.30.0.0/16"])!;
 
-        Assert.Contains("AllowedIPs = 10.128.64.0/18, 172.29.0.16/28\n", plan.Configuration(Key), StringComparison.Ordinal);
+        Assert.Contains("AllowedIPs = 10.128.64.0/18, 172.29.0.16/28\n", plan.FormatWireGuardConfig(Key), StringComparison.Ordinal);
         Assert.True(plan.IsIn("secret\tmine\t51820\toff\nother\t(none)\t198.51.100.9:1\t172.29.0.16/28,10.128.64.0/18\t1\t2\t3\t25\n", Key));
         Assert.True(plan.IsOwn(IPAddress.Parse("172.29.0.3")));
         Assert.False(plan.IsOwn(IPAddress.Parse("172.29.0.17")));
@@ -76,7 +76,7 @@ public sealed class MeshConfigTests
         ];
         var client = new DnsClientContainer([IPAddress.Parse("10.128.0.2"), IPAddress.Parse("10.128.0.130")], ["shop_front", "shop_back"]);
 
-        var rules = MeshFirewallRules.Of(new AppliedMeshConfig(Plan(), "gantrytest"), networks, [client]);
+        var rules = MeshFirewallRules.Build(new AppliedMeshConfig(Plan(), "gantrytest"), networks, [client]);
 
         Assert.Equal(["10.128.0.130 10.128.64.0/25 10.128.0.2", "10.128.0.2 10.128.64.128/25 10.128.0.130"], rules.Sources.Select(s => $"{s.From} {s.To} {s.As}"));
         Assert.Equal(
@@ -84,5 +84,5 @@ public sealed class MeshConfigTests
             rules.Allowed.Select(a => $"{a.From} {a.To}"));
     }
 
-    private MeshConfig Plan() => MeshConfig.Of(new AssignedMesh(IsEncrypted: true, [_self, _other]), _self.Id, [])!;
+    private MeshConfig Plan() => MeshConfig.Create(new AssignedMesh(IsEncrypted: true, [_self, _other]), _self.Id, [])!;
 }
