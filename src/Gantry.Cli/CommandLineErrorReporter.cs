@@ -8,7 +8,7 @@ namespace Gantry.Cli;
 /// <summary>Reports errors in a command line and suggests corrections.</summary>
 internal static class CommandLineErrorReporter
 {
-    private const int LongestTypo = 2;
+    private const int MaxTypoDistance = 2;
 
     /// <summary>Detects unknown options, which the parser would accept as arguments: a stack called <c>--ys</c>.</summary>
     public static CliException? DetectUnknownOption(ParseResult parsed)
@@ -52,7 +52,7 @@ internal static class CommandLineErrorReporter
             : command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name);
         return candidates
             .Select(name => (Name: name, Distance: GetEditDistance(name, typed)))
-            .Where(c => c.Distance <= LongestTypo || (typed.Length > 2 && c.Name.StartsWith(typed, StringComparison.Ordinal)))
+            .Where(c => c.Distance <= MaxTypoDistance || (typed.Length > 2 && c.Name.StartsWith(typed, StringComparison.Ordinal)))
             .OrderBy(c => c.Distance)
             .Select(c => c.Name)
             .FirstOrDefault();

@@ -72,7 +72,7 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
         foreach (var item in items.Items)
         {
             var draft = new IncludeDeclaration();
-            ExtendsAndIncludeMapper.Include.Read(new YamlValue(item, "", log), draft);
+            ExtendsAndIncludeMapper.IncludeTable.Read(new YamlValue(item, "", log), draft);
             if (draft.Paths.Count > 0 && !draft.Paths.Any(RemoteComposePathDetector.Is))
                 yield return ReferencedInclude.FromDeclaration(draft, folder);
         }

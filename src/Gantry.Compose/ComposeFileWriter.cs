@@ -9,7 +9,7 @@ namespace Gantry.Compose;
 /// <summary>Writes a stack as a compose file with everything resolved. Keys are sorted.</summary>
 public static class ComposeFileWriter
 {
-    private static readonly JsonWriterOptions Indented = new()
+    private static readonly JsonWriterOptions IndentedOptions = new()
     {
         Indented = true,
 
@@ -36,7 +36,7 @@ public static class ComposeFileWriter
     private static string FormatJson(JsonObject tree)
     {
         using var buffer = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(buffer, Indented))
+        using (var writer = new Utf8JsonWriter(buffer, IndentedOptions))
             tree.WriteTo(writer);
         return System.Text.Encoding.UTF8.GetString(buffer.ToArray()) + "\n";
     }

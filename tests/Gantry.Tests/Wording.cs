@@ -9,7 +9,7 @@ namespace Gantry.Tests;
 /// </summary>
 internal static class Wording
 {
-    private const int LongestArgument = 50;
+    private const int MaxArgumentLength = 50;
 
     private static readonly Lock Turn = new();
 
@@ -41,7 +41,7 @@ internal static class Wording
         return name + (arguments.Length == 0 ? "" : $"({arguments})") + (part.Length == 0 ? "" : $" {part}");
     }
 
-    private static string GetEnd(string argument) => argument.Length > LongestArgument ? $"…{argument[^LongestArgument..]}" : argument;
+    private static string GetEnd(string argument) => argument.Length > MaxArgumentLength ? $"…{argument[^MaxArgumentLength..]}" : argument;
 
     private static string OneLine(string text) =>
         text.Replace("\\", @"\\", StringComparison.Ordinal).Replace("\r", @"\r", StringComparison.Ordinal).Replace("\n", @"\n", StringComparison.Ordinal);

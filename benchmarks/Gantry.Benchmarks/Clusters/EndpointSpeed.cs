@@ -20,7 +20,7 @@ internal static class EndpointSpeed
 
     private static readonly string[] Ways = ["names", "virtual address", "ingress"];
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private static readonly string Compose = $$"""
@@ -137,7 +137,7 @@ internal static class EndpointSpeed
     {
         for (var begin = time.GetTimestamp(); !watches.TrueForAll(isSo); await Task.Delay(Pause, time, ct))
         {
-            if (time.GetElapsedTime(begin) > Patience)
+            if (time.GetElapsedTime(begin) > WaitTimeout)
                 throw new TimeoutException($"These did not follow: {string.Join(", ", watches.Index().Where(w => !isSo(w.Item)).Select(w => $"{Ways[w.Index % Ways.Length]} on node {w.Index / Ways.Length + 1}"))}.");
         }
     }

@@ -14,7 +14,7 @@ internal sealed class MachineRegistries : IAsyncDisposable
 
     public const string Image = Host + "/busybox:1.36";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gb-registry-");
@@ -85,7 +85,7 @@ internal sealed class MachineRegistries : IAsyncDisposable
                 await machine.Engine.DockerAsync(ct, "push", "-q", Image);
                 return;
             }
-            catch (InvalidOperationException) when (time.GetElapsedTime(begin) < Patience)
+            catch (InvalidOperationException) when (time.GetElapsedTime(begin) < WaitTimeout)
             {
                 // It does not listen yet.
                 await Task.Delay(Pause, time, ct);

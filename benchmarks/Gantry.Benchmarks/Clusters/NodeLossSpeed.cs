@@ -15,7 +15,7 @@ internal static class NodeLossSpeed
     private const int Replicas = 8;
 
     /// <summary>A node has an engine of its own to start, beside the others.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>A node that was lost before takes new tasks only after a while.</summary>
@@ -76,7 +76,7 @@ internal static class NodeLossSpeed
 
         await victim.Machine.PowerOnAsync(ct);
         victim.StartAgain();
-        await cluster.UntilReadyAsync(Patience, ct);
+        await cluster.UntilReadyAsync(WaitTimeout, ct);
         await RemoveAsync();
         return (after, forgotten);
 
@@ -101,8 +101,8 @@ internal static class NodeLossSpeed
             var start = time.GetTimestamp();
             while (!condition())
             {
-                if (time.GetElapsedTime(start) > Patience)
-                    throw new TimeoutException(await cluster.StoryAsync($"After {Patience.TotalSeconds} s it was still not so."));
+                if (time.GetElapsedTime(start) > WaitTimeout)
+                    throw new TimeoutException(await cluster.StoryAsync($"After {WaitTimeout.TotalSeconds} s it was still not so."));
                 await Task.Delay(PollInterval, time, ct);
             }
         }

@@ -10,7 +10,7 @@ internal static class TrafficSpeed
     private const int Rounds = 25;
     private const string Stack = "bench-traffic";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The client is on another machine than the server, if there are two.</summary>
@@ -102,7 +102,7 @@ internal static class TrafficSpeed
             {
                 return await measure(path, ct);
             }
-            catch (InvalidOperationException) when (time.GetElapsedTime(begin) < Patience)
+            catch (InvalidOperationException) when (time.GetElapsedTime(begin) < WaitTimeout)
             {
                 await Task.Delay(Pause, time, ct);
             }

@@ -14,7 +14,7 @@ namespace Gantry.Benchmarks.Servers;
 /// <summary>The published <c>gantry server</c> on the local engine, with data, socket and ports of its own.</summary>
 internal sealed class BenchServer : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gb-");
@@ -31,7 +31,7 @@ internal sealed class BenchServer : IAsyncDisposable
         Http = new HttpClient(UnixSocketHttp.HandlerFor(SocketPath))
         {
             BaseAddress = new Uri("http://gantry"),
-            Timeout = Patience,
+            Timeout = WaitTimeout,
         };
         var start = new ProcessStartInfo(run.Binary,
         [
@@ -114,7 +114,7 @@ internal sealed class BenchServer : IAsyncDisposable
 
     public async Task UntilAsync(Func<CancellationToken, Task<bool>> condition, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(Patience, _time);
+        using var patience = new CancellationTokenSource(WaitTimeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         while (!await condition(either.Token))
             await Task.Delay(Pause, _time, either.Token);

@@ -17,7 +17,7 @@ internal static class OpenPages
     private const int Scalings = 20;
 
     /// <summary>Eight tenths of what the server took with 20 tasks before it had a web UI: 105 MB.</summary>
-    private const double MostIdle = 84;
+    private const double MaxIdle = 84;
 
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(30);
     private static readonly string[] Lists = ["stacks", "services", "tasks", "deployments", "nodes", "events?limit=200"];
@@ -45,7 +45,7 @@ internal static class OpenPages
             await Task.Delay(Settle, run.Time, ct);
             return
             [
-                new Figure("VmRSS of the idle server with its web UI, a worker and 50 services", before, Bound.AtMost, MostIdle, "MB"),
+                new Figure("VmRSS of the idle server with its web UI, a worker and 50 services", before, Bound.AtMost, MaxIdle, "MB"),
                 new Figure("VmRSS of the server, more than without pages", server.ResidentMegabytes - before, Bound.AtMost, 50, "MB"),
             ];
         }

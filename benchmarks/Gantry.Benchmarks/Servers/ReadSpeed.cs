@@ -9,7 +9,7 @@ namespace Gantry.Benchmarks.Servers;
 internal static partial class ReadSpeed
 {
     private const int Services = 1_000;
-    private const int LeastBytes = 1_024;
+    private const int MinBytes = 1_024;
 
     public static Benchmark Benchmark { get; } = new("reads", "GET /v1/services/{id} per second, 1,000 services, HTTPS with a token, and plain on the unix socket", RunAsync);
 
@@ -24,7 +24,7 @@ internal static partial class ReadSpeed
 
         var path = $"/v1/services/{services[Services / 2].Id}";
         var body = await server.Http.GetByteArrayAsync(path, ct);
-        if (body.Length < LeastBytes)
+        if (body.Length < MinBytes)
             throw new InvalidOperationException($"The answer has {body.Length} bytes only.");
 
         var token = TokenLine().Match(await File.ReadAllTextAsync(server.ConfigPath, ct)).Groups[1].Value;

@@ -16,7 +16,7 @@ internal static class ReleaseSpeed
     private const int Clients = 10;
 
     /// <summary>Of each client: together they ask 500 times a second.</summary>
-    private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     public static Benchmark Benchmark { get; } = new("release", "requests lost during ten updates under 500 requests a second, and how soon a bad version is undone", RunAsync);
 
@@ -70,7 +70,7 @@ internal static class ReleaseSpeed
     private static async Task<(int Asked, int Lost)> SendRequestsAsync(int port, TimeProvider time, CancellationToken ct)
     {
         var (asked, lost) = (0, 0);
-        using var pace = new PeriodicTimer(Every, time);
+        using var pace = new PeriodicTimer(Interval, time);
         var request = "GET / HTTP/1.0\r\n\r\n"u8.ToArray();
         while (!ct.IsCancellationRequested)
         {

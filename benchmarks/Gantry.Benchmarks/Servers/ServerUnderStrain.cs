@@ -11,7 +11,7 @@ internal static class ServerUnderStrain
     private const string Burst =
         "services: {one: {image: 'busybox:1.36', deploy: {replicas: 5000, placement: {constraints: [node.labels.nowhere == yes]}}}}";
 
-    private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(45);
 
     public static Benchmark Benchmark { get; } = new("strain", "memory for a huge request and after a burst; time to stop", RunAsync);
 
@@ -30,10 +30,10 @@ internal static class ServerUnderStrain
         await server.UntilAsync(
             async token => (await server.Http.GetStringAsync("/v1/tasks", token)).Contains($"{Stack}_one.5000", StringComparison.Ordinal), ct);
         var taken = ReadMegabytes(server, "RssAnon") - before;
-        await Task.Delay(IdlePeriod, run.Time, ct);
+        await Task.Delay(IdleInterval, run.Time, ct);
         var keptIdle = ReadMegabytes(server, "RssAnon") - before;
         await server.RemoveAsync(Stack, ct);
-        await Task.Delay(IdlePeriod, run.Time, ct);
+        await Task.Delay(IdleInterval, run.Time, ct);
         var keptEmpty = ReadMegabytes(server, "RssAnon") - before;
 
         using var watch = await server.Http.GetAsync("/v1/tasks?watch=true", HttpCompletionOption.ResponseHeadersRead, ct);

@@ -22,7 +22,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
 
     private static readonly ReportedNodeProperties Facts = new("linux", "amd64", "28.0.0", "1.48", Cpus: 64, MemoryBytes: 256 * Gigabyte, DiskBytes: 1_000 * Gigabyte);
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ReportPeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
     private const int BeatsPerUsage = 10;
 
     private readonly NodeCredentials _credentials;
@@ -157,7 +157,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
     {
         while (_unsaid.Count > 0 || await _reports.Reader.WaitToReadAsync(ct))
         {
-            await Task.Delay(ReportPeriod, _time, ct);
+            await Task.Delay(ReportInterval, _time, ct);
             while (_reports.Reader.TryRead(out var report))
                 _unsaid.Add(report);
             await manager.PostAsync(Path("reports"), new TaskStatusReport(_credentials.Id, _term, _unsaid), within: null, ct);

@@ -18,7 +18,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     private const string EventStream = "text/event-stream";
 
     // Long enough for a server with slow fsync; streams have no timeout.
-    private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(60);
 
     public ApiClientConfiguration Target => target;
 
@@ -125,7 +125,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     private async Task<T> SendWithTimeoutAsync<T>(ApiRequest call, Func<HttpExchange, CancellationToken, Task<T>> read, CancellationToken ct, TimeSpan? longer = null)
     {
-        var deadline = longer ?? CallDeadline;
+        var deadline = longer ?? CallTimeout;
         try
         {
             return await TimeoutRunner.RunAsync(deadline, time, ReadWholeAsync, ct);

@@ -12,7 +12,7 @@ namespace Gantry.Cli.Client;
 /// </summary>
 internal static class CaReplacementDetector
 {
-    private const int LongestAuthorities = 64 * 1024;
+    private const int MaxCaBundleBytes = 64 * 1024;
 
     /// <param name="pem">The known CAs.</param>
     public static bool IsOfAnother(X509Certificate2 server, string pem)
@@ -32,7 +32,7 @@ internal static class CaReplacementDetector
         {
             using var request = HttpExchange.CreateRequest("GET", host, "/v1/link/authority");
             await using var answer = await HttpExchange.SendAsync(connection, request, ct);
-            var bytes = new byte[LongestAuthorities];
+            var bytes = new byte[MaxCaBundleBytes];
             var length = await answer.Body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
             var shown = new X509Certificate2Collection();
             if (answer.Response.IsSuccessStatusCode)

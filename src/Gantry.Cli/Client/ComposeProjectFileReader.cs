@@ -7,7 +7,7 @@ namespace Gantry.Cli.Client;
 internal static class ComposeProjectFileReader
 {
     // No real file is this large, and an endless one would fill the memory. The server's limit for a request is lower.
-    private const int MostBytes = 16 * 1024 * 1024;
+    private const int MaxBytes = 16 * 1024 * 1024;
 
     /// <param name="kind">The kind of file for messages: compose file, env file.</param>
     /// <param name="shown">The path as the user wrote it.</param>
@@ -30,8 +30,8 @@ internal static class ComposeProjectFileReader
             while (await file.ReadAsync(buffer, ct).AsTask().WaitAsync(ct) is > 0 and var count)
             {
                 await bytes.WriteAsync(buffer.AsMemory(0, count), ct);
-                if (bytes.Length > MostBytes)
-                    throw new CliException(ExitCode.Validation, $"The {kind} {shown} is larger than {MostBytes / (1024 * 1024)} MiB.", "Check that you specified the right file.");
+                if (bytes.Length > MaxBytes)
+                    throw new CliException(ExitCode.Validation, $"The {kind} {shown} is larger than {MaxBytes / (1024 * 1024)} MiB.", "Check that you specified the right file.");
             }
 
             return bytes.ToArray();

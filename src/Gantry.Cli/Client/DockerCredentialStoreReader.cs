@@ -12,7 +12,7 @@ namespace Gantry.Cli.Client;
 internal sealed class DockerCredentialStoreReader(string name, CliEnvironment environment)
 {
     // A helper may use a keychain, which may ask the user.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan HelperTimeout = TimeSpan.FromSeconds(30);
 
     /// <returns>Both null if the helper has no login.</returns>
     public async Task<(DockerCredential? Credential, string? Problem)> GetAsync(string server, CancellationToken ct)
@@ -56,7 +56,7 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
 
     private async Task<(DockerCredential?, string?)> QueryHelperAsync(Process process, string server, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(Patience, environment.Time);
+        using var patience = new CancellationTokenSource(HelperTimeout, environment.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         try
         {
@@ -79,7 +79,7 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             process.Kill(entireProcessTree: true);
-            return (null, $"docker-credential-{name} did not respond within {Patience.TotalSeconds:0} s.");
+            return (null, $"docker-credential-{name} did not respond within {HelperTimeout.TotalSeconds:0} s.");
         }
     }
 }

@@ -10,7 +10,7 @@ namespace Gantry.Cli.Client;
 /// <param name="isQuiet">Shows only errors.</param>
 internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
 {
-    private const string Tool = "docker";
+    private const string Executable = "docker";
 
     /// <summary>Builds the services with a <c>build</c> one after the other, base images first.</summary>
     /// <param name="folder">The project folder.</param>
@@ -58,7 +58,7 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
 
     private static async Task<int> RunDockerAsync(IReadOnlyList<string> arguments, BuildSpec build, string folder, Func<string, Task> tell, CancellationToken ct)
     {
-        var start = new ProcessStartInfo(Tool, arguments)
+        var start = new ProcessStartInfo(Executable, arguments)
         {
             WorkingDirectory = folder,
             RedirectStandardInput = true,

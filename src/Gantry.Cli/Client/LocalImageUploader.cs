@@ -13,9 +13,9 @@ namespace Gantry.Cli.Client;
 /// <summary>Images of this machine's docker, and how they get into the cluster.</summary>
 internal sealed class LocalImageUploader(ApiClient api)
 {
-    private const string Tool = "docker";
+    private const string Executable = "docker";
 
-    private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, (string Image, long Bytes)> _unsent = [];
 
@@ -37,7 +37,7 @@ internal sealed class LocalImageUploader(ApiClient api)
         using (docker)
         using (var patience = CancellationTokenSource.CreateLinkedTokenSource(ct))
         {
-            patience.CancelAfter(AnswersWithin);
+            patience.CancelAfter(ResponseTimeout);
             docker.BeginErrorReadLine();
             try
             {
@@ -150,7 +150,7 @@ internal sealed class LocalImageUploader(ApiClient api)
     {
         try
         {
-            return Process.Start(new ProcessStartInfo(Tool, arguments) { RedirectStandardOutput = true, RedirectStandardError = true });
+            return Process.Start(new ProcessStartInfo(Executable, arguments) { RedirectStandardOutput = true, RedirectStandardError = true });
         }
         catch (Win32Exception)
         {

@@ -12,7 +12,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
 {
     private const string AddressHint = "Check that the address is correct, that gantry server is running there, and that no firewall blocks the connection.";
 
-    private static readonly TimeSpan ConnectDeadline = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Connects to the first address that responds, and returns both.</summary>
     /// <exception cref="CliException">None responded; the message gives the reason for each.</exception>
@@ -53,7 +53,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     {
         try
         {
-            await using var tls = await TimeoutRunner.RunAsync(ConnectDeadline, time, token => OpenTlsAsync(address, new SslClientAuthenticationOptions
+            await using var tls = await TimeoutRunner.RunAsync(ConnectTimeout, time, token => OpenTlsAsync(address, new SslClientAuthenticationOptions
             {
                 TargetHost = address.Host,
 
@@ -153,11 +153,11 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     {
         try
         {
-            return await TimeoutRunner.RunAsync(ConnectDeadline, time, token => OpenTlsAsync(address, CreateTlsOptions(address), token), ct);
+            return await TimeoutRunner.RunAsync(ConnectTimeout, time, token => OpenTlsAsync(address, CreateTlsOptions(address), token), ct);
         }
         catch (TimeoutException)
         {
-            throw new CliException(ExitCode.Unreachable, $"{address} did not respond within {ConnectDeadline.TotalSeconds:0} s.", AddressHint);
+            throw new CliException(ExitCode.Unreachable, $"{address} did not respond within {ConnectTimeout.TotalSeconds:0} s.", AddressHint);
         }
     }
 

@@ -10,11 +10,11 @@ namespace Gantry.Cli.Client;
 /// </summary>
 internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
 {
-    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan InitialDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
 
     // A server restarts within seconds. After this time the user has to check.
-    private static readonly TimeSpan PatienceLimit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ReconnectTimeout = TimeSpan.FromSeconds(60);
 
     private string? _lastId;
     private long _silentSince;
@@ -23,7 +23,7 @@ internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
     /// <exception cref="CliException">The server returned an error, or could not be reached for a minute.</exception>
     public async IAsyncEnumerable<SseItem<string>> ReadAsync(string path, [EnumeratorCancellation] CancellationToken ct)
     {
-        var delay = FirstDelay;
+        var delay = InitialDelay;
         var hasConnected = false;
         _silentSince = time.GetTimestamp();
         while (true)
@@ -37,14 +37,14 @@ internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
                 if (step == EventReadResult.Broken)
                     break;
 
-                (hasConnected, delay, _silentSince) = (true, FirstDelay, time.GetTimestamp());
+                (hasConnected, delay, _silentSince) = (true, InitialDelay, time.GetTimestamp());
                 if (events.Current.EventId is { Length: > 0 } id)
                     _lastId = id;
                 yield return events.Current;
             }
 
             await Task.Delay(delay, time, ct);
-            delay = delay * 2 < LongestDelay ? delay * 2 : LongestDelay;
+            delay = delay * 2 < MaxDelay ? delay * 2 : MaxDelay;
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
         }
     }
 
-    private bool IsPatient() => time.GetElapsedTime(_silentSince) < PatienceLimit;
+    private bool IsPatient() => time.GetElapsedTime(_silentSince) < ReconnectTimeout;
 
     private enum EventReadResult
     {

@@ -12,12 +12,12 @@ namespace Gantry.Cli.Commands;
 /// </summary>
 internal sealed class CompletionNameCache(CliEnvironment environment, ParseResult typed)
 {
-    private static readonly TimeSpan CacheAge = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromMilliseconds(250);
 
     public async Task FetchAsync(CompletionNameProvider names, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(Patience, environment.Time);
+        using var patience = new CancellationTokenSource(RequestTimeout, environment.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         try
         {
@@ -37,7 +37,7 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         var target = ApiClientConfigurationResolver.Resolve(typed.GetValue<string?>("--host"), typed.GetValue<string?>("--context"), environment.Variable);
         var path = GetCachePath(target, kind);
         var age = environment.Time.GetUtcNow() - File.GetLastWriteTimeUtc(path);
-        if (age < CacheAge && age > -CacheAge && File.Exists(path))
+        if (age < CacheLifetime && age > -CacheLifetime && File.Exists(path))
             return await File.ReadAllLinesAsync(path, ct);
 
         var names = await FetchAsync(new ApiClient(target, environment.Time), kind, ct);

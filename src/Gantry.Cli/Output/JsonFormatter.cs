@@ -10,8 +10,8 @@ namespace Gantry.Cli.Output;
 internal static class JsonFormatter
 {
     // Terminals and jq expect 'ü' and '<' unescaped. JSON itself escapes control characters.
-    private static readonly JsonWriterOptions Indented = new() { Indented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-    private static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions IndentedOptions = new() { Indented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions CompactOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static string Format<T>(T value, JsonTypeInfo<T> type, bool isIndented = true) =>
         Write(isIndented, writer => JsonSerializer.Serialize(writer, value, type));
@@ -52,7 +52,7 @@ internal static class JsonFormatter
     public static string Write(bool isIndented, Action<Utf8JsonWriter> write)
     {
         using var buffer = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(buffer, isIndented ? Indented : Compact))
+        using (var writer = new Utf8JsonWriter(buffer, isIndented ? IndentedOptions : CompactOptions))
             write(writer);
         return Encoding.UTF8.GetString(buffer.GetBuffer(), 0, (int)buffer.Length);
     }

@@ -11,7 +11,7 @@ internal static class JsonToYamlConverter
     /// <summary>Separates two documents of a stream.</summary>
     public const string Separator = "---";
 
-    private static readonly string[] Words = ["true", "false", "null", "yes", "no", "on", "off", "y", "n", "~"];
+    private static readonly string[] ReservedWords = ["true", "false", "null", "yes", "no", "on", "off", "y", "n", "~"];
 
     public static string Convert<T>(T value, JsonTypeInfo<T> type) => Convert(JsonSerializer.SerializeToElement(value, type));
 
@@ -85,7 +85,7 @@ internal static class JsonToYamlConverter
         var isPlain = value.Length > 0 && (char.IsAsciiLetter(value[0]) || value[0] is '/' or '_') &&
             value.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/' or ' ' or '@' or '+' or ':') &&
             !value.Contains(": ", StringComparison.Ordinal) && value[^1] is not (' ' or ':') &&
-            !Words.Contains(value, StringComparer.OrdinalIgnoreCase);
+            !ReservedWords.Contains(value, StringComparer.OrdinalIgnoreCase);
         return isPlain ? value : $"\"{JsonEncodedText.Encode(value, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
     }
 }

@@ -12,7 +12,7 @@ internal static partial class Terminal
     private const int ApplyNow = 0;
 
     // struct termios is 60 bytes with glibc on Linux and 72 on macOS. We restore it unchanged and only look at the echo flag.
-    private const int TermiosRoom = 256;
+    private const int TermiosBytes = 256;
 
     private static nuint WindowSizeRequest => OperatingSystem.IsMacOS() ? 0x40087468u : 0x5413u;
 
@@ -31,7 +31,7 @@ internal static partial class Terminal
     /// <returns>Null if the descriptor is not a terminal.</returns>
     public static unsafe IDisposable? EnterRawMode(int descriptor)
     {
-        var before = new byte[TermiosRoom];
+        var before = new byte[TermiosBytes];
         fixed (byte* saved = before)
         {
             if (GetAttributes(descriptor, saved) != 0)
@@ -53,7 +53,7 @@ internal static partial class Terminal
     /// <returns>Null if the descriptor is not a terminal.</returns>
     public static unsafe IDisposable? HideTyping(int descriptor)
     {
-        var before = new byte[TermiosRoom];
+        var before = new byte[TermiosBytes];
         fixed (byte* saved = before)
         {
             if (GetAttributes(descriptor, saved) != 0)

@@ -6,9 +6,9 @@ namespace Gantry.Cli.Remote;
 internal sealed class RemoteShell(SshTarget target, SshSettings settings)
 {
     /// <summary>ssh's exit code if ssh itself failed, not the command.</summary>
-    private const int OwnFailure = 255;
+    private const int SshErrorExitCode = 255;
 
-    private const int MostLastWords = 8;
+    private const int MaxTailLines = 8;
 
     public SshTarget Target => target;
 
@@ -32,7 +32,7 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
         ct.ThrowIfCancellationRequested();
         if (run.ExitCode == 0)
             return run.Output.TrimEnd();
-        throw run.ExitCode == OwnFailure
+        throw run.ExitCode == SshErrorExitCode
             ? await CreateConnectionErrorAsync(run, script, ct)
             : new CliException(ExitCode.Error, $"{target}: could not {script.Step} (exit code {run.ExitCode}).", advice) { Details = GetLastLines(run) };
     }
@@ -71,5 +71,5 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
     }
 
     private static string[] GetLastLines(ProcessResult run) =>
-        [.. $"{run.Output}\n{run.Errors}".Split('\n').Select(l => l.TrimEnd()).Where(l => l.Length > 0).TakeLast(MostLastWords)];
+        [.. $"{run.Output}\n{run.Errors}".Split('\n').Select(l => l.TrimEnd()).Where(l => l.Length > 0).TakeLast(MaxTailLines)];
 }

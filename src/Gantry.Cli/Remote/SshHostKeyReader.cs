@@ -7,15 +7,15 @@ namespace Gantry.Cli.Remote;
 /// <summary>Reads the SSH host keys of a machine with ssh-keyscan.</summary>
 internal static class SshHostKeyReader
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(20);
 
     /// <returns>Lines of a known_hosts file without the name: the algorithm and the key. Empty if no server responds.</returns>
     public static async Task<IReadOnlyList<string>> FetchKeysAsync(SshTarget target, SshSettings settings, CancellationToken ct)
     {
         // Resolves the host's name and port with the user's ssh configuration.
-        var config = await ProcessResult.RunAsync("ssh", ["-G", .. settings.BuildArguments(target)], null, Patience, ct);
+        var config = await ProcessResult.RunAsync("ssh", ["-G", .. settings.BuildArguments(target)], null, ScanTimeout, ct);
         var (host, port) = (FindConfigValue(config.Output, "hostname") ?? target.Host, FindConfigValue(config.Output, "port") ?? (target.Port ?? 22).ToString(CultureInfo.InvariantCulture));
-        var scan = await ProcessResult.RunAsync("ssh-keyscan", ["-T", "10", "-p", port, host], null, Patience, ct);
+        var scan = await ProcessResult.RunAsync("ssh-keyscan", ["-T", "10", "-p", port, host], null, ScanTimeout, ct);
         return [.. scan.Output.Split('\n').Where(l => !l.StartsWith('#')).Select(l => l.Split(' ')).Where(w => w.Length == 3).Select(w => $"{w[1]} {w[2]}")];
     }
 

@@ -5,8 +5,8 @@ namespace Gantry.Compose.Interpolation;
 /// <summary>Handles backslash escapes in a double-quoted dotenv value. An unknown escape keeps its backslash.</summary>
 internal static class DotenvEscapeDecoder
 {
-    private const string Letters = "abfnrtv\"\\";
-    private const string Meanings = "\a\b\f\n\r\t\v\"\\";
+    private const string EscapeLetters = "abfnrtv\"\\";
+    private const string EscapedCharacters = "\a\b\f\n\r\t\v\"\\";
 
     /// <returns>A template: <c>\$</c> becomes <c>$$</c>, which interpolation turns into a plain dollar sign.</returns>
     public static string Expand(string text)
@@ -27,11 +27,11 @@ internal static class DotenvEscapeDecoder
                 continue;
             }
 
-            var known = Letters.IndexOf(next);
+            var known = EscapeLetters.IndexOf(next);
             if (next is '$')
                 result.Append("$$");
             else if (known >= 0)
-                result.Append(Meanings[known]);
+                result.Append(EscapedCharacters[known]);
             else
                 result.Append('\\').Append(next);
             i++;

@@ -8,7 +8,7 @@ namespace Gantry.Compose.LongForms;
 internal sealed class PortNormalizer
 {
     // Twice the usual range of a telephone exchange (16384-32768/udp is the largest range expected).
-    private const int MostPorts = 32_768;
+    private const int MaxPorts = 32_768;
 
     private int _count;
 
@@ -20,12 +20,12 @@ internal sealed class PortNormalizer
         foreach (var item in value.ReadItems())
         {
             if (item.Node is YamlNode.Scalar { Kind: ScalarKind.Text or ScalarKind.Integer } scalar)
-                ports.AddRange(Expand(item, scalar.Text).Take(MostPorts - _count - ports.Count + 1));
+                ports.AddRange(Expand(item, scalar.Text).Take(MaxPorts - _count - ports.Count + 1));
             else
                 ports.Add(item.Node);
-            if (_count + ports.Count <= MostPorts)
+            if (_count + ports.Count <= MaxPorts)
                 continue;
-            item.ReportError("bad_port", $"The file publishes too many ports: {item.Path} exceeds the limit of {MostPorts}.");
+            item.ReportError("bad_port", $"The file publishes too many ports: {item.Path} exceeds the limit of {MaxPorts}.");
             return new YamlNode.Sequence(value.Position, []);
         }
 

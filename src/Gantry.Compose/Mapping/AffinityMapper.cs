@@ -7,15 +7,15 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Parses <c>x-gantry.affinity</c> and <c>x-gantry.anti_affinity</c>: a service's name alone, or with a weight.</summary>
 internal static class AffinityMapper
 {
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> Near = CreateEntryTable("services.*.x-gantry.affinity[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> AffinityTable = CreateEntryTable("services.*.x-gantry.affinity[]");
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> Apart = CreateEntryTable("services.*.x-gantry.anti_affinity[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> AntiAffinityTable = CreateEntryTable("services.*.x-gantry.anti_affinity[]");
 
     public static void Read(ServiceDeclaration service, YamlValue value, bool isApart)
     {
         foreach (var item in value.ReadItems())
         {
-            var affinity = item.Node is YamlNode.Scalar ? new ServiceAffinity(item.ReadNonEmptyString() ?? "") : ReadEntry(item, isApart ? Apart : Near);
+            var affinity = item.Node is YamlNode.Scalar ? new ServiceAffinity(item.ReadNonEmptyString() ?? "") : ReadEntry(item, isApart ? AntiAffinityTable : AffinityTable);
             if (affinity.Service.Length > 0)
                 service.Affinities.Add(new AffinityDeclaration(affinity, isApart, item.Path, item.Position));
         }

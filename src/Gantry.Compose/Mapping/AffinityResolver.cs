@@ -10,7 +10,7 @@ namespace Gantry.Compose.Mapping;
 internal sealed class AffinityResolver(
     ServiceDeclaration draft, IReadOnlyDictionary<string, ServiceDeclaration> all, IReadOnlyDictionary<string, ServiceDeclaration> active)
 {
-    private const int MostNamed = 8;
+    private const int MaxNamesShown = 8;
 
     private readonly ComposeProblemCollector _log = draft.Scope.Log;
 
@@ -87,7 +87,7 @@ internal sealed class AffinityResolver(
             affinity.At,
             "undefined_dependency",
             $"{affinity.Path} refers to {ComposeProblemCollector.Quote(affinity.Affinity.Service)}, which is not a service of this stack.",
-            near is null ? $"Services: {string.Join(", ", names.Take(MostNamed))}." : $"Did you mean `{near}`?");
+            near is null ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}." : $"Did you mean `{near}`?");
     }
 }
 

@@ -6,10 +6,10 @@ namespace Gantry.Compose.Mapping;
 /// <summary>The keys of <c>blkio_config</c>.</summary>
 internal static class BlockIoMapper
 {
-    private const int LeastWeight = 10;
-    private const int MostWeight = 1000;
+    private const int MinWeight = 10;
+    private const int MaxWeight = 1000;
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoWeight>> Weight = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoWeight>> WeightTable = new(
         "services.*.blkio_config.weight_device[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<BlockIoWeight>, YamlValue>>
         {
@@ -17,24 +17,24 @@ internal static class BlockIoMapper
             ["weight"] = static (d, v) => d.Value = d.Value with { Weight = ReadWeight(v) },
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> ReadBytes = CreateRateTable("device_read_bps", static v => v.ReadByteSize());
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> ReadBytesTable = CreateRateTable("device_read_bps", static v => v.ReadByteSize());
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> ReadOperations = CreateRateTable("device_read_iops", static v => v.ReadLong());
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> ReadOperationsTable = CreateRateTable("device_read_iops", static v => v.ReadLong());
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> WriteBytes = CreateRateTable("device_write_bps", static v => v.ReadByteSize());
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> WriteBytesTable = CreateRateTable("device_write_bps", static v => v.ReadByteSize());
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> WriteOperations = CreateRateTable("device_write_iops", static v => v.ReadLong());
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoRateLimit>> WriteOperationsTable = CreateRateTable("device_write_iops", static v => v.ReadLong());
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<BlockIoTuning>> Table = new(
         "services.*.blkio_config",
         new Dictionary<string, Action<ImmutableRecordBuilder<BlockIoTuning>, YamlValue>>
         {
-            ["device_read_bps"] = static (d, v) => d.Value = d.Value with { ReadBytes = ReadRates(v, ReadBytes) },
-            ["device_read_iops"] = static (d, v) => d.Value = d.Value with { ReadOperations = ReadRates(v, ReadOperations) },
-            ["device_write_bps"] = static (d, v) => d.Value = d.Value with { WriteBytes = ReadRates(v, WriteBytes) },
-            ["device_write_iops"] = static (d, v) => d.Value = d.Value with { WriteOperations = ReadRates(v, WriteOperations) },
+            ["device_read_bps"] = static (d, v) => d.Value = d.Value with { ReadBytes = ReadRates(v, ReadBytesTable) },
+            ["device_read_iops"] = static (d, v) => d.Value = d.Value with { ReadOperations = ReadRates(v, ReadOperationsTable) },
+            ["device_write_bps"] = static (d, v) => d.Value = d.Value with { WriteBytes = ReadRates(v, WriteBytesTable) },
+            ["device_write_iops"] = static (d, v) => d.Value = d.Value with { WriteOperations = ReadRates(v, WriteOperationsTable) },
             ["weight"] = static (d, v) => d.Value = d.Value with { Weight = ReadWeight(v) },
-            ["weight_device"] = static (d, v) => d.Value = d.Value with { WeightDevices = ReadEach(v, Weight, new BlockIoWeight("", 0), static w => w.Path) },
+            ["weight_device"] = static (d, v) => d.Value = d.Value with { WeightDevices = ReadEach(v, WeightTable, new BlockIoWeight("", 0), static w => w.Path) },
         });
 
     /// <returns>Null if it is empty.</returns>
@@ -76,9 +76,9 @@ internal static class BlockIoMapper
     private static int ReadWeight(YamlValue value)
     {
         var weight = value.ReadInt() ?? 0;
-        if (weight is 0 or (>= LeastWeight and <= MostWeight))
+        if (weight is 0 or (>= MinWeight and <= MaxWeight))
             return weight;
-        value.ReportError("bad_number", $"{value.Path} must be from {LeastWeight} to {MostWeight}, but it is {value.Shown}.");
+        value.ReportError("bad_number", $"{value.Path} must be from {MinWeight} to {MaxWeight}, but it is {value.Shown}.");
         return 0;
     }
 }

@@ -7,7 +7,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary>The keys of <c>build</c>.</summary>
 internal static class BuildSectionMapper
 {
-    public static readonly ComposeKeyTable<SecretReferenceDeclaration> Secret = new(
+    public static readonly ComposeKeyTable<SecretReferenceDeclaration> SecretTable = new(
         "services.*.build.secrets[]",
         new Dictionary<string, Action<SecretReferenceDeclaration, YamlValue>>
         {
@@ -69,7 +69,7 @@ internal static class BuildSectionMapper
         foreach (var item in value.ReadItems())
         {
             var draft = new SecretReferenceDeclaration();
-            Secret.Read(item, draft);
+            SecretTable.Read(item, draft);
             if (draft.Source is not { } source)
                 continue;
             if (!scope.DeclaredSecrets.TryGetValue(source, out var declared))

@@ -11,7 +11,7 @@ namespace Gantry.Compose.Mapping;
 /// <param name="later">Keys of the specification that Gantry does not support; the error message says so.</param>
 internal sealed class ComposeKeyTable<T>(string place, IReadOnlyDictionary<string, Action<T, YamlValue>> keys, params string[] later) : IComposeKeyTable
 {
-    private const string OwnExtension = "x-gantry";
+    private const string GantryExtension = "x-gantry";
 
     public string Place => place;
 
@@ -32,7 +32,7 @@ internal sealed class ComposeKeyTable<T>(string place, IReadOnlyDictionary<strin
                 if (!entry.Value.IsNull)
                     read(target, value);
             }
-            else if (!UnsupportedKeys.IsDefaultValue(place, entry) && !map.Log.IsFull && (!entry.Key.StartsWith("x-", StringComparison.Ordinal) || entry.Key == OwnExtension))
+            else if (!UnsupportedKeys.IsDefaultValue(place, entry) && !map.Log.IsFull && (!entry.Key.StartsWith("x-", StringComparison.Ordinal) || entry.Key == GantryExtension))
             {
                 map.Log.AddError(entry.KeyPosition, GetProblemCode(entry.Key), FormatMessage(entry.Key, map.Path), FindHint(entry));
             }

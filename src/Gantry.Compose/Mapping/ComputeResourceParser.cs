@@ -6,7 +6,7 @@ namespace Gantry.Compose.Mapping;
 internal static class ComputeResourceParser
 {
     // The engine rejects less. source: moby daemon/config MinimumMemory
-    private const long LeastMemory = 6 * 1024 * 1024;
+    private const long MinMemory = 6 * 1024 * 1024;
 
     public static ValueWithPosition<long>? ParseCpus(YamlValue value) => value.ReadCpuNanos() is { } nanos ? new ValueWithPosition<long>(nanos, value.Position) : null;
 
@@ -14,7 +14,7 @@ internal static class ComputeResourceParser
     {
         if (value.ReadByteSize() is not { } bytes)
             return null;
-        if (bytes is > 0 and < LeastMemory)
+        if (bytes is > 0 and < MinMemory)
             value.ReportError("bad_size", $"{value.Path} is {value.Shown}, but Docker requires at least 6m of memory.", "Add a unit, for example 512m. A number without a unit is in bytes.");
         return new ValueWithPosition<long>(bytes, value.Position);
     }

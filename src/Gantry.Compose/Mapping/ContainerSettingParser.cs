@@ -9,7 +9,7 @@ namespace Gantry.Compose.Mapping;
 internal static partial class ContainerSettingParser
 {
     // Twice the limit of registries; also bounds the cost of the regular expression below.
-    private const int LongestImage = 1_024;
+    private const int MaxImageLength = 1_024;
 
     private const string EveryPrefix = "every_";
 
@@ -30,7 +30,7 @@ internal static partial class ContainerSettingParser
         ["weekly"] = TimeSpan.FromDays(7),
     };
 
-    private static readonly Dictionary<string, RestartPolicy> Restarts = new()
+    private static readonly Dictionary<string, RestartPolicy> RestartPolicies = new()
     {
         ["no"] = new RestartPolicy(RestartCondition.None),
         ["always"] = RestartPolicy.Default,
@@ -50,7 +50,7 @@ internal static partial class ContainerSettingParser
             return null;
         }
 
-        if (image.Length > LongestImage || !ImageNameRegex().IsMatch(image))
+        if (image.Length > MaxImageLength || !ImageNameRegex().IsMatch(image))
             value.Log.Warn(value.Position, "bad_image", $"{value.Path} {value.Shown} does not look like a valid image name; pulling it will fail.", "Image names must be lowercase, with a colon before the tag, for example nginx:1.27.");
         return image;
     }
@@ -60,8 +60,8 @@ internal static partial class ContainerSettingParser
         if (value.ReadOptionalString() is not { } hostname)
             return null;
         SwarmTemplateValidator.Check(hostname, value);
-        if (hostname.Length > ContainerSpec.LongestHostname && !hostname.Contains("{{", StringComparison.Ordinal))
-            value.ReportError("bad_hostname", $"{value.Path} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.LongestHostname}.", "Use a shorter name.");
+        if (hostname.Length > ContainerSpec.MaxHostnameLength && !hostname.Contains("{{", StringComparison.Ordinal))
+            value.ReportError("bad_hostname", $"{value.Path} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.MaxHostnameLength}.", "Use a shorter name.");
         return hostname;
     }
 
@@ -118,7 +118,7 @@ internal static partial class ContainerSettingParser
             "true" or "on" or "yes" => "Did you mean `always`?",
             _ => null,
         };
-        return !value.IsEmptyText && value.TryChoice(Restarts, out var policy, advice) ? policy : null;
+        return !value.IsEmptyText && value.TryChoice(RestartPolicies, out var policy, advice) ? policy : null;
     }
 
     /// <summary>Converts <c>host=ip</c> or <c>host:ip</c> to the engine's form <c>host:ip</c>.</summary>

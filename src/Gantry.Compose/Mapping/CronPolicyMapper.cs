@@ -9,11 +9,11 @@ namespace Gantry.Compose.Mapping;
 internal static class CronPolicyMapper
 {
     // The start time is arbitrary: a schedule with no occurrence in the following decades never fires.
-    private static readonly DateTimeOffset SomeTime = new(2024, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset ReferenceTime = new(2024, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private static readonly Dictionary<string, CronOverlapPolicy> Overlaps = new() { ["allow"] = CronOverlapPolicy.Allow, ["forbid"] = CronOverlapPolicy.Forbid, ["replace"] = CronOverlapPolicy.Replace };
+    private static readonly Dictionary<string, CronOverlapPolicy> OverlapPolicies = new() { ["allow"] = CronOverlapPolicy.Allow, ["forbid"] = CronOverlapPolicy.Forbid, ["replace"] = CronOverlapPolicy.Replace };
 
-    private static readonly Dictionary<string, CronMissedRunPolicy> Misses = new() { ["run"] = CronMissedRunPolicy.Run, ["skip"] = CronMissedRunPolicy.Skip };
+    private static readonly Dictionary<string, CronMissedRunPolicy> MissedRunPolicies = new() { ["run"] = CronMissedRunPolicy.Run, ["skip"] = CronMissedRunPolicy.Skip };
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<CronPolicy>> Table = new(
         "services.*.x-gantry.cron",
@@ -21,8 +21,8 @@ internal static class CronPolicyMapper
         {
             ["history"] = static (d, v) => d.Value = d.Value with { History = v.ReadInt(least: 1) },
             ["jitter"] = static (d, v) => d.Value = d.Value with { Jitter = v.ReadDuration() ?? default },
-            ["missed"] = static (d, v) => d.Value = v.TryChoice(Misses, out var missed) ? d.Value with { Missed = missed } : d.Value,
-            ["overlap"] = static (d, v) => d.Value = v.TryChoice(Overlaps, out var overlap) ? d.Value with { Overlap = overlap } : d.Value,
+            ["missed"] = static (d, v) => d.Value = v.TryChoice(MissedRunPolicies, out var missed) ? d.Value with { Missed = missed } : d.Value,
+            ["overlap"] = static (d, v) => d.Value = v.TryChoice(OverlapPolicies, out var overlap) ? d.Value with { Overlap = overlap } : d.Value,
             ["schedule"] = static (d, v) => d.Value = d.Value with { Schedule = ReadSchedule(v) },
             ["timezone"] = static (d, v) => d.Value = d.Value with { TimeZone = ReadZone(v) },
         });
@@ -47,7 +47,7 @@ internal static class CronPolicyMapper
                 ? "Remove the fields for seconds and years. Use only minute, hour, day of the month, month, day of the week."
                 : "Write minute, hour, day of the month, month and day of the week, for example `0 3 * * *`, or @hourly, @daily, @weekly, @monthly.");
         }
-        else if (schedule.GetNextOccurrence(SomeTime) is null)
+        else if (schedule.GetNextOccurrence(ReferenceTime) is null)
         {
             value.ReportError("bad_schedule", $"{value.Path} never runs: no date matches {value.Shown}.", "Correct the day or the month of the schedule.");
         }

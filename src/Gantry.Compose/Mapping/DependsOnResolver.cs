@@ -7,7 +7,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Checks the dependencies between services.</summary>
 internal static class DependsOnResolver
 {
-    private const int MostNamed = 8;
+    private const int MaxNamesShown = 8;
 
     /// <summary>Returns the service's dependencies on active services; an optional one on an inactive service is dropped.</summary>
     public static IReadOnlyList<Dependency> Resolve(
@@ -103,6 +103,6 @@ internal static class DependsOnResolver
             at,
             "undefined_dependency",
             $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(name)}, which is not a service of this stack.",
-            near is null ? $"Services: {string.Join(", ", names.Take(MostNamed))}." : $"Did you mean `{near}`?");
+            near is null ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}." : $"Did you mean `{near}`?");
     }
 }

@@ -26,14 +26,14 @@ internal static class DeploySectionMapper
         ["unless-stopped"] = RestartCondition.Any,
     };
 
-    public static readonly ComposeKeyTable<List<string>> Preference = new(
+    public static readonly ComposeKeyTable<List<string>> PreferenceTable = new(
         "services.*.deploy.placement.preferences[]",
         new Dictionary<string, Action<List<string>, YamlValue>>
         {
             ["spread"] = static (over, v) => over.AddRange(v.ReadNonEmptyString() is { } property ? [property] : []),
         });
 
-    public static readonly ComposeKeyTable<ServiceDeclaration> Placement = new(
+    public static readonly ComposeKeyTable<ServiceDeclaration> PlacementTable = new(
         "services.*.deploy.placement",
         new Dictionary<string, Action<ServiceDeclaration, YamlValue>>
         {
@@ -42,7 +42,7 @@ internal static class DeploySectionMapper
             ["preferences"] = static (s, v) => s.Placement = s.Placement with { SpreadOver = ReadPreferences(v) },
         });
 
-    public static readonly ComposeKeyTable<ComputeResourceDeclaration> Limits = new(
+    public static readonly ComposeKeyTable<ComputeResourceDeclaration> LimitsTable = new(
         "services.*.deploy.resources.limits",
         new Dictionary<string, Action<ComputeResourceDeclaration, YamlValue>>
         {
@@ -51,7 +51,7 @@ internal static class DeploySectionMapper
             ["pids"] = static (r, v) => r.PidsLimit = ComputeResourceParser.ParsePids(v),
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<GenericResource>> Discrete = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<GenericResource>> DiscreteTable = new(
         "services.*.deploy.resources.reservations.generic_resources[].discrete_resource_spec",
         new Dictionary<string, Action<ImmutableRecordBuilder<GenericResource>, YamlValue>>
         {
@@ -59,14 +59,14 @@ internal static class DeploySectionMapper
             ["value"] = static (d, v) => d.Value = d.Value with { Value = v.ReadLong(least: 1) ?? 0 },
         });
 
-    public static readonly ComposeKeyTable<List<GenericResource>> Generic = new(
+    public static readonly ComposeKeyTable<List<GenericResource>> GenericTable = new(
         "services.*.deploy.resources.reservations.generic_resources[]",
         new Dictionary<string, Action<List<GenericResource>, YamlValue>>
         {
             ["discrete_resource_spec"] = static (all, v) => all.Add(ReadDiscrete(v)),
         });
 
-    public static readonly ComposeKeyTable<ServiceDeclaration> Reservations = new(
+    public static readonly ComposeKeyTable<ServiceDeclaration> ReservationsTable = new(
         "services.*.deploy.resources.reservations",
         new Dictionary<string, Action<ServiceDeclaration, YamlValue>>
         {
@@ -76,15 +76,15 @@ internal static class DeploySectionMapper
             ["memory"] = static (s, v) => s.DeployResources.MemoryReservation = ComputeResourceParser.ParseMemory(v),
         });
 
-    public static readonly ComposeKeyTable<ServiceDeclaration> Resources = new(
+    public static readonly ComposeKeyTable<ServiceDeclaration> ResourcesTable = new(
         "services.*.deploy.resources",
         new Dictionary<string, Action<ServiceDeclaration, YamlValue>>
         {
-            ["limits"] = static (s, v) => Limits.Read(v, s.DeployResources),
-            ["reservations"] = static (s, v) => Reservations.Read(v, s),
+            ["limits"] = static (s, v) => LimitsTable.Read(v, s.DeployResources),
+            ["reservations"] = static (s, v) => ReservationsTable.Read(v, s),
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<RestartPolicy>> Restart = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<RestartPolicy>> RestartTable = new(
         "services.*.deploy.restart_policy",
         new Dictionary<string, Action<ImmutableRecordBuilder<RestartPolicy>, YamlValue>>
         {
@@ -101,24 +101,24 @@ internal static class DeploySectionMapper
             ["endpoint_mode"] = static (s, v) => s.EndpointMode = v.TryChoice(EndpointModes, out var mode) ? mode : null,
             ["labels"] = static (s, v) => s.DeployLabels = LabelMapper.Read(v),
             ["mode"] = static (s, v) => s.Mode = v.TryChoice(Modes, out var mode) ? mode : s.Mode,
-            ["placement"] = static (s, v) => Placement.Read(v, s),
+            ["placement"] = static (s, v) => PlacementTable.Read(v, s),
             ["replicas"] = static (s, v) => s.Replicas = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : s.Replicas,
-            ["resources"] = static (s, v) => Resources.Read(v, s),
+            ["resources"] = static (s, v) => ResourcesTable.Read(v, s),
             ["restart_policy"] = static (s, v) => s.DeployRestart = ReadRestart(v),
-            ["rollback_config"] = static (s, v) => s.Rollback = UpdatePolicyMapper.Read(v, UpdatePolicyMapper.Rollback),
-            ["update_config"] = static (s, v) => s.Update = UpdatePolicyMapper.Read(v, UpdatePolicyMapper.Update),
+            ["rollback_config"] = static (s, v) => s.Rollback = UpdatePolicyMapper.Read(v, UpdatePolicyMapper.RollbackTable),
+            ["update_config"] = static (s, v) => s.Update = UpdatePolicyMapper.Read(v, UpdatePolicyMapper.UpdateTable),
         });
 
     private static void ReadGeneric(ServiceDeclaration service, YamlValue value)
     {
         foreach (var item in value.ReadItems())
-            Generic.Read(item, service.GenericResources);
+            GenericTable.Read(item, service.GenericResources);
     }
 
     private static GenericResource ReadDiscrete(YamlValue value)
     {
         var draft = new ImmutableRecordBuilder<GenericResource>(new GenericResource("", 0));
-        Discrete.Read(value, draft);
+        DiscreteTable.Read(value, draft);
         return draft.Value;
     }
 
@@ -126,14 +126,14 @@ internal static class DeploySectionMapper
     {
         var over = new List<string>();
         foreach (var item in value.ReadItems())
-            Preference.Read(item, over);
+            PreferenceTable.Read(item, over);
         return over;
     }
 
     private static RestartPolicy ReadRestart(YamlValue value)
     {
         var draft = new ImmutableRecordBuilder<RestartPolicy>(RestartPolicy.Default);
-        Restart.Read(value, draft);
+        RestartTable.Read(value, draft);
 
         // In Swarm, 0 attempts means no limit.
         var policy = draft.Value.MaxAttempts == 0 ? draft.Value with { MaxAttempts = null } : draft.Value;

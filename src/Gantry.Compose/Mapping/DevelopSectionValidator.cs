@@ -13,7 +13,7 @@ internal static class DevelopSectionValidator
         "services.*.develop",
         new Dictionary<string, Action<YamlValue, YamlValue>> { ["watch"] = static (_, v) => ReadTriggers(v) });
 
-    public static readonly ComposeKeyTable<YamlValue> Exec = new(
+    public static readonly ComposeKeyTable<YamlValue> ExecTable = new(
         "services.*.develop.watch[].exec",
         new Dictionary<string, Action<YamlValue, YamlValue>>
         {
@@ -24,12 +24,12 @@ internal static class DevelopSectionValidator
             ["working_dir"] = static (_, v) => v.ReadScalar(),
         });
 
-    public static readonly ComposeKeyTable<YamlValue> Trigger = new(
+    public static readonly ComposeKeyTable<YamlValue> TriggerTable = new(
         "services.*.develop.watch[]",
         new Dictionary<string, Action<YamlValue, YamlValue>>
         {
             ["action"] = static (_, v) => v.TryChoice(Actions, out var _),
-            ["exec"] = static (_, v) => Exec.Read(v, v),
+            ["exec"] = static (_, v) => ExecTable.Read(v, v),
             ["ignore"] = static (_, v) => v.ReadStringList(),
             ["include"] = static (_, v) => v.ReadStringList(),
             ["initial_sync"] = static (_, v) => v.ReadBool(),
@@ -41,7 +41,7 @@ internal static class DevelopSectionValidator
     {
         foreach (var item in value.ReadItems())
         {
-            Trigger.Read(item, item);
+            TriggerTable.Read(item, item);
             foreach (var key in (string[])["path", "action"])
             {
                 if (item.Node is YamlNode.Mapping map && map[key] is null or { IsNull: true })

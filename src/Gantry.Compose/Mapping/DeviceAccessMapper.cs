@@ -18,9 +18,9 @@ internal static class DeviceAccessMapper
             ["target"] = static (d, v) => d.Value = d.Value with { Target = v.ReadOptionalString() ?? "" },
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> Gpus = CreateRequestTable("services.*.gpus[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> GpusTable = CreateRequestTable("services.*.gpus[]");
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> Reserved = CreateRequestTable("services.*.deploy.resources.reservations.devices[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> ReservedTable = CreateRequestTable("services.*.deploy.resources.reservations.devices[]");
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -45,9 +45,9 @@ internal static class DeviceAccessMapper
 
     /// <summary>Adds the capability gpu to each request.</summary>
     public static void ReadGpus(ServiceDeclaration service, YamlValue value) =>
-        AddRequests(service, ReadRequests(value, Gpus).Select(r => r.Capabilities.Contains(Gpu) ? r : r with { Capabilities = [.. r.Capabilities, Gpu] }));
+        AddRequests(service, ReadRequests(value, GpusTable).Select(r => r.Capabilities.Contains(Gpu) ? r : r with { Capabilities = [.. r.Capabilities, Gpu] }));
 
-    public static void ReadReserved(ServiceDeclaration service, YamlValue value) => AddRequests(service, ReadRequests(value, Reserved, needsCapabilities: true));
+    public static void ReadReserved(ServiceDeclaration service, YamlValue value) => AddRequests(service, ReadRequests(value, ReservedTable, needsCapabilities: true));
 
     private static ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> CreateRequestTable(string place) => new(
         place,

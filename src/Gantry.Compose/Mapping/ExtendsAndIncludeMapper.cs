@@ -5,7 +5,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Keys that include content from elsewhere. They are resolved and removed before services are mapped.</summary>
 internal static class ExtendsAndIncludeMapper
 {
-    public static readonly ComposeKeyTable<ExtendsDeclaration> Extends = new(
+    public static readonly ComposeKeyTable<ExtendsDeclaration> ExtendsTable = new(
         "services.*.extends",
         new Dictionary<string, Action<ExtendsDeclaration, YamlValue>>
         {
@@ -13,7 +13,7 @@ internal static class ExtendsAndIncludeMapper
             ["service"] = static (d, v) => d.Service = v.ReadNonEmptyString(),
         });
 
-    public static readonly ComposeKeyTable<IncludeDeclaration> Include = new(
+    public static readonly ComposeKeyTable<IncludeDeclaration> IncludeTable = new(
         "include[]",
         new Dictionary<string, Action<IncludeDeclaration, YamlValue>>
         {

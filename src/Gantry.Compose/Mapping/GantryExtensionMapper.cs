@@ -6,7 +6,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary>The keys of a service's <c>x-gantry</c>: settings that compose has no key for.</summary>
 internal static class GantryExtensionMapper
 {
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<HealthProbe>> Http = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<HealthProbe>> HttpTable = new(
         "services.*.x-gantry.probe.http",
         new Dictionary<string, Action<ImmutableRecordBuilder<HealthProbe>, YamlValue>>
         {
@@ -14,23 +14,23 @@ internal static class GantryExtensionMapper
             ["port"] = static (d, v) => d.Value = d.Value with { Port = ReadPort(v) },
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<HealthProbe>> Tcp = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<HealthProbe>> TcpTable = new(
         "services.*.x-gantry.probe.tcp",
         new Dictionary<string, Action<ImmutableRecordBuilder<HealthProbe>, YamlValue>>
         {
             ["port"] = static (d, v) => d.Value = d.Value with { Port = ReadPort(v) },
         });
 
-    public static readonly ComposeKeyTable<HealthProbeDeclaration> Probe = new(
+    public static readonly ComposeKeyTable<HealthProbeDeclaration> ProbeTable = new(
         "services.*.x-gantry.probe",
         new Dictionary<string, Action<HealthProbeDeclaration, YamlValue>>
         {
             ["command"] = static (p, v) => p.Set(v, new HealthProbe(HealthProbeType.Command, Command: ReadCommand(v))),
-            ["http"] = static (p, v) => p.Set(v, ReadEndpoint(v, HealthProbeType.Http, Http)),
+            ["http"] = static (p, v) => p.Set(v, ReadEndpoint(v, HealthProbeType.Http, HttpTable)),
             ["interval"] = static (p, v) => p.Interval = ReadPositiveDuration(v),
             ["retries"] = static (p, v) => p.Retries = v.ReadInt(least: 1) ?? p.Retries,
             ["start_period"] = static (p, v) => p.StartPeriod = v.ReadDuration() ?? default,
-            ["tcp"] = static (p, v) => p.Set(v, ReadEndpoint(v, HealthProbeType.Tcp, Tcp)),
+            ["tcp"] = static (p, v) => p.Set(v, ReadEndpoint(v, HealthProbeType.Tcp, TcpTable)),
             ["timeout"] = static (p, v) => p.Timeout = ReadPositiveDuration(v),
         });
 
@@ -58,7 +58,7 @@ internal static class GantryExtensionMapper
     private static void AddProbe(ServiceDeclaration service, YamlValue value)
     {
         var draft = new HealthProbeDeclaration();
-        Probe.Read(value, draft);
+        ProbeTable.Read(value, draft);
         if (draft.Finish(value) is { } probe)
             service.Container = service.Container with { Probes = [.. service.Container.Probes, probe] };
     }

@@ -6,7 +6,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary>The route of <c>ingress.host</c> and Gantry's other labels.</summary>
 internal sealed class IngressLabelMapper(ServiceDeclaration service, IReadOnlyDictionary<string, string> labels)
 {
-    private const string Own = "ingress.";
+    private const string LabelPrefix = "ingress.";
 
     private static readonly string[] OwnLabels = ["ingress.host", "ingress.path", "ingress.port", "ingress.tls", "ingress.lb"];
 
@@ -14,7 +14,7 @@ internal sealed class IngressLabelMapper(ServiceDeclaration service, IReadOnlyDi
     public static IReadOnlyDictionary<string, string> MergeLabels(IReadOnlyDictionary<string, string> container, IReadOnlyDictionary<string, string> service) =>
         container.Concat(service).GroupBy(l => l.Key, StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Last().Value, StringComparer.Ordinal);
 
-    public IEnumerable<IngressRoute> ReadRoutes() => labels.Keys.Any(k => k.StartsWith(Own, StringComparison.Ordinal)) ? ReadLabels() : [];
+    public IEnumerable<IngressRoute> ReadRoutes() => labels.Keys.Any(k => k.StartsWith(LabelPrefix, StringComparison.Ordinal)) ? ReadLabels() : [];
 
     private IEnumerable<IngressRoute> ReadLabels()
     {
@@ -30,7 +30,7 @@ internal sealed class IngressLabelMapper(ServiceDeclaration service, IReadOnlyDi
         else if (ReadPort("ingress.port") is { } port)
             yield return new IngressRoute(port) { Hosts = hosts, Paths = paths, Policy = policy, Tls = tls is "true" ? IngressTlsKeywords.Auto : tls is "false" or IngressTlsKeywords.Off ? null : tls };
 
-        foreach (var unknown in labels.Keys.Where(k => k.StartsWith(Own, StringComparison.Ordinal) && !OwnLabels.Contains(k)))
+        foreach (var unknown in labels.Keys.Where(k => k.StartsWith(LabelPrefix, StringComparison.Ordinal) && !OwnLabels.Contains(k)))
             service.Value.ReportError("unknown_key", $"{service.Value.Path} has the unknown label {ComposeProblemCollector.Quote(unknown)}.", $"Use one of {string.Join(", ", OwnLabels)}.");
     }
 

@@ -25,7 +25,7 @@ internal static class IngressRouteMapper
 
     private static readonly Dictionary<char, TimeSpan> Periods = new() { ['s'] = TimeSpan.FromSeconds(1), ['m'] = TimeSpan.FromMinutes(1), ['h'] = TimeSpan.FromHours(1) };
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> Headers = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> HeadersTable = new(
         "services.*.x-gantry.ingress[].headers",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
         {
@@ -33,7 +33,7 @@ internal static class IngressRouteMapper
             ["response"] = static (d, v) => d.Value = d.Value with { ResponseHeaders = ReadHeaders(v) },
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<PathRewriteRule>> Replace = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<PathRewriteRule>> ReplaceTable = new(
         "services.*.x-gantry.ingress[].replace",
         new Dictionary<string, Action<ImmutableRecordBuilder<PathRewriteRule>, YamlValue>>
         {
@@ -41,7 +41,7 @@ internal static class IngressRouteMapper
             ["with"] = static (d, v) => d.Value = d.Value with { With = v.ReadString() ?? "" },
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressHealthCheck>> Health = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressHealthCheck>> HealthTable = new(
         "services.*.x-gantry.ingress[].health",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressHealthCheck>, YamlValue>>
         {
@@ -49,7 +49,7 @@ internal static class IngressRouteMapper
             ["path"] = static (d, v) => d.Value = d.Value with { Path = v.ReadNonEmptyString() ?? d.Value.Path },
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ForwardAuthPolicy>> ForwardAuth = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<ForwardAuthPolicy>> ForwardAuthTable = new(
         "services.*.x-gantry.ingress[].forward_auth",
         new Dictionary<string, Action<ImmutableRecordBuilder<ForwardAuthPolicy>, YamlValue>>
         {
@@ -57,7 +57,7 @@ internal static class IngressRouteMapper
             ["copy_headers"] = static (d, v) => d.Value = d.Value with { CopyHeaders = [.. v.ReadStringList()] },
         });
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> Timeouts = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> TimeoutsTable = new(
         "services.*.x-gantry.ingress[].timeouts",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
         {
@@ -75,7 +75,7 @@ internal static class IngressRouteMapper
             ["cors_origins"] = static (d, v) => d.Value = d.Value with { CorsOrigins = [.. v.ReadStringList()] },
             ["deny"] = static (d, v) => d.Value = d.Value with { Deny = [.. ReadRanges(v)] },
             ["forward_auth"] = static (d, v) => d.Value = d.Value with { ForwardAuth = ReadForwardAuth(v) },
-            ["headers"] = static (d, v) => Headers.Read(v, d),
+            ["headers"] = static (d, v) => HeadersTable.Read(v, d),
             ["health"] = static (d, v) => d.Value = d.Value with { Health = ReadHealth(v) },
             ["host"] = static (d, v) => d.Value = d.Value with { Hosts = [.. d.Value.Hosts, .. ReadHosts(v)] },
             ["hosts"] = static (d, v) => d.Value = d.Value with { Hosts = [.. d.Value.Hosts, .. ReadHosts(v)] },
@@ -94,7 +94,7 @@ internal static class IngressRouteMapper
             ["sticky"] = static (d, v) => d.Value = d.Value with { IsSticky = v.ReadBool() ?? false },
             ["strip_prefix"] = static (d, v) => d.Value = d.Value with { StripsPrefix = v.ReadBool() ?? false },
             ["tls"] = static (d, v) => d.Value = d.Value with { Tls = v.ReadNonEmptyString() is { } tls && tls != IngressTlsKeywords.Off ? tls : null },
-            ["timeouts"] = static (d, v) => Timeouts.Read(v, d),
+            ["timeouts"] = static (d, v) => TimeoutsTable.Read(v, d),
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
@@ -163,7 +163,7 @@ internal static class IngressRouteMapper
     private static ForwardAuthPolicy ReadForwardAuth(YamlValue value)
     {
         var draft = new ImmutableRecordBuilder<ForwardAuthPolicy>(new ForwardAuthPolicy(""));
-        ForwardAuth.Read(value, draft);
+        ForwardAuthTable.Read(value, draft);
         if (!ForwardAuthPolicy.IsAddress(draft.Value.Address))
             value.ReportError("bad_url", $"{value.Path}.address must be a URL without a user name.", "For example http://authelia:9091/api/authz/forward-auth.");
         return draft.Value;
@@ -183,7 +183,7 @@ internal static class IngressRouteMapper
     private static IngressHealthCheck ReadHealth(YamlValue value)
     {
         var draft = new ImmutableRecordBuilder<IngressHealthCheck>(IngressHealthCheck.Default);
-        Health.Read(value, draft);
+        HealthTable.Read(value, draft);
         if (!IsPath(draft.Value.Path))
             value.ReportError("bad_path", $"{value.Path}.path must be a path that starts with '/', but it is {ComposeProblemCollector.Quote(draft.Value.Path)}.", "For example /healthz.");
         if (draft.Value.Interval < TimeSpan.FromSeconds(1) || draft.Value.Interval > TimeSpan.FromHours(1))
@@ -234,7 +234,7 @@ internal static class IngressRouteMapper
     private static PathRewriteRule? ReadReplacement(YamlValue value)
     {
         var draft = new ImmutableRecordBuilder<PathRewriteRule>(new PathRewriteRule("", ""));
-        Replace.Read(value, draft);
+        ReplaceTable.Read(value, draft);
         if (draft.Value.Pattern.Length > 0)
             return draft.Value;
         value.ReportError("bad_pattern", $"{value.Path} needs a pattern.", "For example {pattern: ^/old/, with: /new/}.");

@@ -8,7 +8,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary>The keys of <c>ipam</c>: one IPv4 range and one IPv6 range.</summary>
 internal static class IpamMapper
 {
-    public static readonly ComposeKeyTable<IpamPoolDeclaration> Config = new(
+    public static readonly ComposeKeyTable<IpamPoolDeclaration> ConfigTable = new(
         "networks.*.ipam.config[]",
         new Dictionary<string, Action<IpamPoolDeclaration, YamlValue>>
         {
@@ -33,7 +33,7 @@ internal static class IpamMapper
         foreach (var item in value.ReadItems())
         {
             var pool = new IpamPoolDeclaration();
-            Config.Read(item, pool);
+            ConfigTable.Read(item, pool);
             CheckInside(item, pool);
             if (pool.Subnet is not { } subnet)
                 continue;

@@ -6,7 +6,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Parses labels. Files may not set the labels by which Gantry finds its own containers.</summary>
 internal static class LabelMapper
 {
-    private const string Reserved = "dev.gantry.";
+    private const string ReservedPrefix = "dev.gantry.";
 
     public static IReadOnlyDictionary<string, string> Read(YamlValue value)
     {
@@ -41,7 +41,7 @@ internal static class LabelMapper
 
     private static void CheckNotReserved(YamlValue value, IEnumerable<string> names)
     {
-        foreach (var label in names.Where(l => l.StartsWith(Reserved, StringComparison.Ordinal)))
-            value.ReportError("reserved_label", $"{value.Path} sets {ComposeProblemCollector.Quote(label)}, but labels starting with {Reserved} are reserved for Gantry.", "Use another name.");
+        foreach (var label in names.Where(l => l.StartsWith(ReservedPrefix, StringComparison.Ordinal)))
+            value.ReportError("reserved_label", $"{value.Path} sets {ComposeProblemCollector.Quote(label)}, but labels starting with {ReservedPrefix} are reserved for Gantry.", "Use another name.");
     }
 }

@@ -7,9 +7,9 @@ namespace Gantry.Compose.Mapping;
 /// <summary>The entries of <c>post_start</c> and <c>pre_stop</c>.</summary>
 internal static class LifecycleHookMapper
 {
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> PostStart = CreateTable("services.*.post_start[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> PostStartTable = CreateTable("services.*.post_start[]");
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> PreStop = CreateTable("services.*.pre_stop[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> PreStopTable = CreateTable("services.*.pre_stop[]");
 
     public static IReadOnlyList<LifecycleHook> Read(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> table) => [.. value.ReadItems().Select(item =>
     {

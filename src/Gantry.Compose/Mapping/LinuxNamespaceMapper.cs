@@ -7,9 +7,9 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Keys that name a namespace to share: <c>pid</c>, <c>ipc</c>, <c>uts</c>, <c>userns_mode</c>, <c>cgroup</c>, <c>network_mode</c>.</summary>
 internal static class LinuxNamespaceMapper
 {
-    private const string OfService = "service:";
+    private const string ServicePrefix = "service:";
 
-    private static readonly string[] Others = [OfService, "container:"];
+    private static readonly string[] ReferencePrefixes = [ServicePrefix, "container:"];
 
     public static void Change(ServiceDeclaration service, Func<LinuxNamespaces, LinuxNamespaces> change)
     {
@@ -43,8 +43,8 @@ internal static class LinuxNamespaceMapper
     public static void ReadIpcMode(ServiceDeclaration service, YamlValue value)
     {
         Change(service, n => n with { Ipc = ReadShared(service, value, "host", "private", "shareable", "none") });
-        if (service.Container.Namespaces?.Ipc is { } mode && mode.StartsWith(OfService, StringComparison.Ordinal))
-            service.Scope.IpcHosts.Add(mode[OfService.Length..]);
+        if (service.Container.Namespaces?.Ipc is { } mode && mode.StartsWith(ServicePrefix, StringComparison.Ordinal))
+            service.Scope.IpcHosts.Add(mode[ServicePrefix.Length..]);
     }
 
     public static string? ReadPidMode(ServiceDeclaration service, YamlValue value) =>
@@ -58,8 +58,8 @@ internal static class LinuxNamespaceMapper
     {
         if (value.Node is not YamlNode.Scalar { Text: var text } || !IsOther(text))
             return Read(value, choices);
-        if (text.StartsWith(OfService, StringComparison.Ordinal))
-            service.SharesWith.Add((text[OfService.Length..], value.Position));
+        if (text.StartsWith(ServicePrefix, StringComparison.Ordinal))
+            service.SharesWith.Add((text[ServicePrefix.Length..], value.Position));
         return text;
     }
 
@@ -72,5 +72,5 @@ internal static class LinuxNamespaceMapper
         service.NetworkMode = value;
     }
 
-    private static bool IsOther(string text) => Others.Any(o => text.StartsWith(o, StringComparison.Ordinal));
+    private static bool IsOther(string text) => ReferencePrefixes.Any(o => text.StartsWith(o, StringComparison.Ordinal));
 }

@@ -7,7 +7,7 @@ namespace Gantry.Compose.Mapping;
 internal static class MisplacedKeyAdvisor
 {
     // Keys of compose file versions 1 and 2.
-    private static readonly Dictionary<string, string> Old = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> ObsoleteKeys = new(StringComparer.Ordinal)
     {
         ["net"] = "Use `network_mode` or `networks` instead.",
         ["log_driver"] = "Use `driver` under `logging` instead.",
@@ -23,7 +23,7 @@ internal static class MisplacedKeyAdvisor
     {
         if (place.Length == 0 && value is YamlNode.Mapping service && (service.Find("image") ?? service.Find("build")) is not null)
             return "This looks like a service: indent it under `services:`.";
-        if (place == "services.*" && Old.TryGetValue(key, out var today))
+        if (place == "services.*" && ObsoleteKeys.TryGetValue(key, out var today))
             return today;
         return SpellingAdvisor.FindNearest(key, near) is { } meant && IsLikelyTypo(meant, key) ? $"Did you mean `{meant}`?" : SuggestOtherSection(key, place) ?? SuggestSpelling(key, near);
     }

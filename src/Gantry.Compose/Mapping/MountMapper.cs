@@ -18,19 +18,19 @@ internal static class MountMapper
     private static readonly Dictionary<string, string?> Recursions =
         new() { ["enabled"] = null, ["disabled"] = "disabled", ["writable"] = "writable", ["readonly"] = "readonly" };
 
-    private static readonly Dictionary<string, string> SeLinuxes = new() { ["z"] = "z", ["Z"] = "Z" };
+    private static readonly Dictionary<string, string> SeLinuxModes = new() { ["z"] = "z", ["Z"] = "Z" };
 
-    public static readonly ComposeKeyTable<MountDeclaration> Bind = new(
+    public static readonly ComposeKeyTable<MountDeclaration> BindTable = new(
         "services.*.volumes[].bind",
         new Dictionary<string, Action<MountDeclaration, YamlValue>>
         {
             ["create_host_path"] = static (m, v) => m.CreateHostPath = v.ReadBool() ?? true,
             ["propagation"] = static (m, v) => m.Propagation = v.TryChoice(Propagations, out var propagation) ? propagation : null,
             ["recursive"] = static (m, v) => m.Recursive = v.TryChoice(Recursions, out var recursive) ? recursive : null,
-            ["selinux"] = static (m, v) => m.SeLinux = v.TryChoice(SeLinuxes, out var label) ? label : null,
+            ["selinux"] = static (m, v) => m.SeLinux = v.TryChoice(SeLinuxModes, out var label) ? label : null,
         });
 
-    public static readonly ComposeKeyTable<MountDeclaration> Volume = new(
+    public static readonly ComposeKeyTable<MountDeclaration> VolumeTable = new(
         "services.*.volumes[].volume",
         new Dictionary<string, Action<MountDeclaration, YamlValue>>
         {
@@ -39,7 +39,7 @@ internal static class MountMapper
             ["subpath"] = static (m, v) => m.Subpath = ReadSubpath(v),
         });
 
-    public static readonly ComposeKeyTable<MountDeclaration> Tmpfs = new(
+    public static readonly ComposeKeyTable<MountDeclaration> TmpfsTable = new(
         "services.*.volumes[].tmpfs",
         new Dictionary<string, Action<MountDeclaration, YamlValue>>
         {
@@ -47,7 +47,7 @@ internal static class MountMapper
             ["size"] = static (m, v) => m.SizeBytes = ReadSize(v),
         });
 
-    public static readonly ComposeKeyTable<MountDeclaration> Image = new(
+    public static readonly ComposeKeyTable<MountDeclaration> ImageTable = new(
         "services.*.volumes[].image",
         new Dictionary<string, Action<MountDeclaration, YamlValue>> { ["subpath"] = static (m, v) => m.Subpath = ReadSubpath(v) });
 
@@ -55,15 +55,15 @@ internal static class MountMapper
         "services.*.volumes[]",
         new Dictionary<string, Action<MountDeclaration, YamlValue>>
         {
-            ["bind"] = static (m, v) => ReadSection(m, v, Bind),
+            ["bind"] = static (m, v) => ReadSection(m, v, BindTable),
             ["consistency"] = static (_, v) => v.Log.Warn(v.Position, "no_effect", $"{v.Path} has no effect: it only applies to file sharing in Docker Desktop.", "Remove it."),
-            ["image"] = static (m, v) => ReadSection(m, v, Image),
+            ["image"] = static (m, v) => ReadSection(m, v, ImageTable),
             ["read_only"] = static (m, v) => m.ReadOnly = v.ReadBool() ?? false,
             ["source"] = static (m, v) => m.Source = v.ReadNonEmptyString(),
             ["target"] = static (m, v) => m.Target = v.ReadNonEmptyString(),
-            ["tmpfs"] = static (m, v) => ReadSection(m, v, Tmpfs),
+            ["tmpfs"] = static (m, v) => ReadSection(m, v, TmpfsTable),
             ["type"] = static (m, v) => m.Type = ReadType(v),
-            ["volume"] = static (m, v) => ReadSection(m, v, Volume),
+            ["volume"] = static (m, v) => ReadSection(m, v, VolumeTable),
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
@@ -141,7 +141,7 @@ internal static class MountMapper
     /// </summary>
     public static int ReadMode(YamlValue value)
     {
-        if (value.Node is YamlNode.Scalar { Kind: ScalarKind.Integer, Text: [>= '1' and <= '9', ..] tens } && NumberParser.TryInteger(tens, out var bits) && bits <= NumberParser.MostMode)
+        if (value.Node is YamlNode.Scalar { Kind: ScalarKind.Integer, Text: [>= '1' and <= '9', ..] tens } && NumberParser.TryInteger(tens, out var bits) && bits <= NumberParser.MaxMode)
         {
             if (NumberParser.TryMode(tens, out _))
                 value.Log.Warn(value.Position, "decimal_mode", $"{value.Path}: YAML reads {tens} as a decimal number, which results in the file mode {NumberParser.FormatMode((int)bits)}.", $"Write 0{tens} if you mean {tens} as an octal file mode.");

@@ -7,14 +7,14 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Parses <c>x-gantry.prefer</c>: constraints that nodes should meet, with weights.</summary>
 internal static class NodePreferenceMapper
 {
-    private const int Most = 100;
+    private const int MaxWeight = 100;
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<NodePreference>> Table = new(
         "services.*.x-gantry.prefer[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<NodePreference>, YamlValue>>
         {
             ["constraint"] = static (d, v) => d.Value = d.Value with { Constraint = v.ReadNonEmptyString() ?? "" },
-            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = ReadWeight(v, least: -Most) ?? d.Value.Weight },
+            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = ReadWeight(v, least: -MaxWeight) ?? d.Value.Weight },
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
@@ -22,7 +22,7 @@ internal static class NodePreferenceMapper
         var preferences = new List<NodePreference>();
         foreach (var item in value.ReadItems())
         {
-            var draft = new ImmutableRecordBuilder<NodePreference>(new NodePreference("", Most));
+            var draft = new ImmutableRecordBuilder<NodePreference>(new NodePreference("", MaxWeight));
             Table.Read(item, draft);
             if (item.Node is YamlNode.Mapping map && map["constraint"] is null or { IsNull: true })
                 item.ReportError("bad_preference", $"{item.Path} has no constraint.", "For example `constraint: node.labels.disk == ssd`.");
@@ -38,9 +38,9 @@ internal static class NodePreferenceMapper
     {
         if (value.ReadInt(least) is not { } weight)
             return null;
-        if (weight is not 0 and <= Most)
+        if (weight is not 0 and <= MaxWeight)
             return weight;
-        value.ReportError("bad_number", $"{value.Path} must be from {least} to {Most}{(least < 0 ? ", and not 0" : "")}, but it is {weight}.");
+        value.ReportError("bad_number", $"{value.Path} must be from {least} to {MaxWeight}{(least < 0 ? ", and not 0" : "")}, but it is {weight}.");
         return null;
     }
 }

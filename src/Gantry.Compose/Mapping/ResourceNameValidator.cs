@@ -5,17 +5,17 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Checks the names of stacks, services, networks and volumes.</summary>
 internal static partial class ResourceNameValidator
 {
-    private const int LongestName = 63;
+    private const int MaxNameLength = 63;
 
-    public static bool IsStackName(string name) => name.Length <= LongestName && StackNameRegex().IsMatch(name);
+    public static bool IsStackName(string name) => name.Length <= MaxNameLength && StackNameRegex().IsMatch(name);
 
-    public static bool IsServiceName(string name) => name.Length <= LongestName && ServiceNameRegex().IsMatch(name);
+    public static bool IsServiceName(string name) => name.Length <= MaxNameLength && ServiceNameRegex().IsMatch(name);
 
     /// <returns>A valid name to suggest for the service.</returns>
     public static string SuggestValidName(string name)
     {
         var fitting = string.Concat(name.Trim().Select(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' ? c : '-')).Trim('-', '.');
-        return fitting.Length is 0 ? "web" : fitting.Length > LongestName ? fitting[..LongestName] : fitting;
+        return fitting.Length is 0 ? "web" : fitting.Length > MaxNameLength ? fitting[..MaxNameLength] : fitting;
     }
 
     /// <summary>Whether the engine accepts it as the name of a network or volume.</summary>
@@ -27,7 +27,7 @@ internal static partial class ResourceNameValidator
     public static string FromFolder(string folder)
     {
         var name = string.Concat(folder.ToLowerInvariant().Where(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '_' or '-')).TrimStart('_', '-');
-        return name.Length > LongestName ? name[..LongestName] : name;
+        return name.Length > MaxNameLength ? name[..MaxNameLength] : name;
     }
 
     [GeneratedRegex(@"\A[a-z0-9][a-z0-9_-]*\z")]

@@ -19,7 +19,7 @@ internal static class RolloutPolicyMapper
         ["stack"] = RollbackScope.Stack,
     };
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<CanaryStep>> Step = new(
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<CanaryStep>> StepTable = new(
         "services.*.x-gantry.release.steps[]",
         new Dictionary<string, Action<ImmutableRecordBuilder<CanaryStep>, YamlValue>>
         {
@@ -68,7 +68,7 @@ internal static class RolloutPolicyMapper
     private static CanaryStep ReadStep(YamlValue value)
     {
         var draft = new ImmutableRecordBuilder<CanaryStep>(new CanaryStep(0, null));
-        Step.Read(value, draft);
+        StepTable.Read(value, draft);
         if (draft.Value.Percent == 0)
             value.ReportError("bad_release", $"{value.Path} needs a percentage.", "Add `percent:` with 1 to 100.");
         return draft.Value;

@@ -7,15 +7,15 @@ namespace Gantry.Compose.Mapping;
 /// <summary><c>secrets</c> and <c>configs</c> of a service in long form.</summary>
 internal static class SecretMountMapper
 {
-    public static readonly ComposeKeyTable<SecretReferenceDeclaration> Secrets = CreateTable("services.*.secrets[]");
+    public static readonly ComposeKeyTable<SecretReferenceDeclaration> SecretsTable = CreateTable("services.*.secrets[]");
 
-    public static readonly ComposeKeyTable<SecretReferenceDeclaration> Configs = CreateTable("services.*.configs[]");
+    public static readonly ComposeKeyTable<SecretReferenceDeclaration> ConfigsTable = CreateTable("services.*.configs[]");
 
     public static void ReadSecrets(ServiceDeclaration service, YamlValue value) =>
-        service.Container = service.Container with { Secrets = Read(value, Secrets, "secret", SecretOrConfigMount.SecretFolder, service.Scope.DeclaredSecrets, static s => s.Name) };
+        service.Container = service.Container with { Secrets = Read(value, SecretsTable, "secret", SecretOrConfigMount.SecretFolder, service.Scope.DeclaredSecrets, static s => s.Name) };
 
     public static void ReadConfigs(ServiceDeclaration service, YamlValue value) =>
-        service.Container = service.Container with { Configs = Read(value, Configs, "config", "/", service.Scope.DeclaredConfigs, static c => c.Name) };
+        service.Container = service.Container with { Configs = Read(value, ConfigsTable, "config", "/", service.Scope.DeclaredConfigs, static c => c.Name) };
 
     private static ComposeKeyTable<SecretReferenceDeclaration> CreateTable(string place) => new(
         place,

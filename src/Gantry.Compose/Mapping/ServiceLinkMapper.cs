@@ -6,7 +6,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary><c>links</c> and <c>volumes_from</c>: references to another service by name. The service starts after the other one.</summary>
 internal static class ServiceLinkMapper
 {
-    private const string OfContainer = "container:";
+    private const string ContainerPrefix = "container:";
 
     /// <summary><c>SERVICE[:ALIAS]</c></summary>
     public static void Read(ServiceDeclaration service, YamlValue value)
@@ -31,7 +31,7 @@ internal static class ServiceLinkMapper
             if (item.ReadOptionalString() is not { } text)
                 continue;
             var parts = text.Split(':');
-            if (text.StartsWith(OfContainer, StringComparison.Ordinal))
+            if (text.StartsWith(ContainerPrefix, StringComparison.Ordinal))
                 item.ReportError("unsupported_value", $"{item.Path} is {item.Shown}, a container that Gantry does not manage and that may run on another node.", "Mount the same external volume in both containers instead.");
             else if (parts is not ([_] or [_, "ro" or "rw"]))
                 item.ReportError("bad_volume", $"{item.Path} {item.Shown} is not a valid service to mount volumes from.", "Use SERVICE or SERVICE:ro.");

@@ -23,12 +23,12 @@ internal static class UnsupportedKeys
     };
 
     // Linux has only one isolation technology, "default". The engine compares without case.
-    private static readonly HashSet<string> OnlyDefault = ["services.*.build.isolation", "services.*.isolation"];
+    private static readonly HashSet<string> DefaultOnlyKeys = ["services.*.build.isolation", "services.*.isolation"];
 
     /// <summary>Whether the key only requests the default behaviour.</summary>
     public static bool IsDefaultValue(string place, YamlMappingEntry entry) =>
         entry.Value is YamlNode.Scalar scalar
-        && OnlyDefault.Contains($"{place}.{entry.Key}")
+        && DefaultOnlyKeys.Contains($"{place}.{entry.Key}")
         && (scalar.IsNull || scalar.Text.Length == 0 || scalar.Text.Equals("default", StringComparison.OrdinalIgnoreCase));
 
     public static string? FindHint(string place, string key) => Hints.GetValueOrDefault($"{place}.{key}");

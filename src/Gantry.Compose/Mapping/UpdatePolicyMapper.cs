@@ -21,9 +21,9 @@ internal static class UpdatePolicyMapper
         ["stop-first"] = UpdateOrder.StopFirst,
     };
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> Update = CreateTable("services.*.deploy.update_config", isRollback: false);
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> UpdateTable = CreateTable("services.*.deploy.update_config", isRollback: false);
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> Rollback = CreateTable("services.*.deploy.rollback_config", isRollback: true);
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> RollbackTable = CreateTable("services.*.deploy.rollback_config", isRollback: true);
 
     public static UpdatePolicy Read(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> table)
     {

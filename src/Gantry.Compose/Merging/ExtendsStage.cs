@@ -14,7 +14,7 @@ namespace Gantry.Compose.Merging;
 /// <param name="folder">The folder to which paths of the documents refer, relative to the project folder.</param>
 internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> load, YamlDocumentMerger merge, string folder, ComposeExpansionLimits budget, ComposeProblemCollector log)
 {
-    private const int MostNamed = 10;
+    private const int MaxNamesShown = 10;
 
     private readonly Dictionary<(string File, string Service), YamlNode.Mapping?> _resolved = [];
     private readonly List<(string File, string Service)> _chain = [];
@@ -57,7 +57,7 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
     private YamlNode.Mapping? Extend(YamlNode.Mapping services, string file, string name, YamlNode.Mapping service, YamlValue written)
     {
         var draft = new ExtendsDeclaration();
-        ExtendsAndIncludeMapper.Extends.Read(written, draft);
+        ExtendsAndIncludeMapper.ExtendsTable.Read(written, draft);
         if (draft.Service is null)
         {
             if (written.Node is YamlNode.Mapping)
@@ -97,7 +97,7 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
             written.ReportError(
                 "bad_extends",
                 $"{written.Path} refers to {ComposeProblemCollector.Quote(draft.Service!)}, which is not a service of {(from.Length == 0 ? "this file" : ComposeProblemCollector.Quote(from))}.",
-                near is not null ? $"Did you mean `{near}`?" : $"Services in that file: {(others.Entries.Count == 0 ? "none" : string.Join(", ", others.Entries.Take(MostNamed).Select(e => e.Key)))}.");
+                near is not null ? $"Did you mean `{near}`?" : $"Services in that file: {(others.Entries.Count == 0 ? "none" : string.Join(", ", others.Entries.Take(MaxNamesShown).Select(e => e.Key)))}.");
             return null;
         }
 

@@ -29,7 +29,7 @@ internal sealed class IncludeStage(
         foreach (var item in new YamlValue(entry.Value, "include", log).ReadItems())
         {
             var draft = new IncludeDeclaration();
-            ExtendsAndIncludeMapper.Include.Read(item, draft);
+            ExtendsAndIncludeMapper.IncludeTable.Read(item, draft);
             if (draft.Paths.Count == 0)
                 CheckPath(item);
             else if (LoadProject(ReferencedInclude.FromDeclaration(draft, scope.Folder), item, scope) is { } project)

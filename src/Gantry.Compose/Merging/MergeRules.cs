@@ -8,7 +8,7 @@ namespace Gantry.Compose.Merging;
 /// </summary>
 internal static class MergeRules
 {
-    public static readonly IReadOnlyDictionary<string, MergeRule> ByPlace = new Dictionary<string, MergeRule>
+    public static readonly IReadOnlyDictionary<string, MergeRule> RulesByPath = new Dictionary<string, MergeRule>
     {
         ["services.*.command"] = new MergeRule.Replace(),
         ["services.*.entrypoint"] = new MergeRule.Replace(),

@@ -26,7 +26,7 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
         for (var i = 0; i < entries.Count; i++)
             places[entries[i].Key] = i;
 
-        var arePairs = MergeRules.ByPlace.GetValueOrDefault(pattern) is MergeRule.KeyValueList;
+        var arePairs = MergeRules.RulesByPath.GetValueOrDefault(pattern) is MergeRule.KeyValueList;
         var removed = new HashSet<string>(StringComparer.Ordinal);
         foreach (var entry in later.Entries)
         {
@@ -49,7 +49,7 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
     {
         if (later.IsNull && later.Tag is MergeTag.None)
             return earlier;
-        var rule = MergeRules.ByPlace.GetValueOrDefault(pattern);
+        var rule = MergeRules.RulesByPath.GetValueOrDefault(pattern);
         if (earlier.IsNull || later.Tag is MergeTag.Override || rule is MergeRule.Replace)
             return Normalize(later, pattern);
 
@@ -98,7 +98,7 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
 
     private YamlNode.Sequence NormalizeList(YamlNode.Sequence list, string pattern)
     {
-        var unique = MergeRules.ByPlace.GetValueOrDefault(pattern) as MergeRule.KeyedList;
+        var unique = MergeRules.RulesByPath.GetValueOrDefault(pattern) as MergeRule.KeyedList;
         var items = new List<YamlNode>(list.Items.Count);
         var places = new Dictionary<string, int>(StringComparer.Ordinal);
         foreach (var item in list.Items)

@@ -8,16 +8,16 @@ namespace Gantry.Compose.Reading;
 /// <summary>The YAML tags that a compose file may use. All others are rejected by name; tags never instantiate types.</summary>
 internal static partial class YamlTagParser
 {
-    private const string Core = "tag:yaml.org,2002:";
+    private const string CoreTagPrefix = "tag:yaml.org,2002:";
 
     public static MergeTag ParseMergeTag(NodeEvent node, SourcePosition at) => GetTagName(node) switch
     {
         null => MergeTag.None,
         "!reset" => MergeTag.Reset,
         "!override" => MergeTag.Override,
-        Core + "str" or Core + "int" or Core + "float" or Core + "bool" or Core + "null" or Core + "binary" or Core + "timestamp" when node is Scalar => MergeTag.None,
-        Core + "map" when node is MappingStart => MergeTag.None,
-        Core + "seq" when node is SequenceStart => MergeTag.None,
+        CoreTagPrefix + "str" or CoreTagPrefix + "int" or CoreTagPrefix + "float" or CoreTagPrefix + "bool" or CoreTagPrefix + "null" or CoreTagPrefix + "binary" or CoreTagPrefix + "timestamp" when node is Scalar => MergeTag.None,
+        CoreTagPrefix + "map" when node is MappingStart => MergeTag.None,
+        CoreTagPrefix + "seq" when node is SequenceStart => MergeTag.None,
         "!" => MergeTag.None,
         var name => throw new InvalidYamlException(
             at,
@@ -30,14 +30,14 @@ internal static partial class YamlTagParser
     public static bool IsMergeKey(ParsingEvent key) => key is Scalar { Value: "<<" } scalar && GetTagName(scalar) switch
     {
         null or "!" => scalar.Style is ScalarStyle.Plain,
-        Core + "merge" => true,
+        CoreTagPrefix + "merge" => true,
         _ => false,
     };
 
     /// <summary>Returns the text of a scalar; that of <c>!!binary</c>, which Python writes for bytes, is decoded.</summary>
     public static string GetText(Scalar scalar, SourcePosition at)
     {
-        if (GetTagName(scalar) is not Core + "binary")
+        if (GetTagName(scalar) is not CoreTagPrefix + "binary")
             return scalar.Value;
         try
         {
@@ -58,12 +58,12 @@ internal static partial class YamlTagParser
         var plain = YamlScalarKindResolver.Resolve(scalar.Value);
         var kind = GetTagName(scalar) switch
         {
-            "!" or Core + "str" or Core + "binary" => ScalarKind.Text,
-            Core + "timestamp" => TimestampRegex().IsMatch(scalar.Value) ? ScalarKind.Text : throw CreateMismatchError(scalar, at),
-            Core + "int" => ScalarKind.Integer,
-            Core + "float" => ScalarKind.Float,
-            Core + "bool" => ScalarKind.Bool,
-            Core + "null" => ScalarKind.Null,
+            "!" or CoreTagPrefix + "str" or CoreTagPrefix + "binary" => ScalarKind.Text,
+            CoreTagPrefix + "timestamp" => TimestampRegex().IsMatch(scalar.Value) ? ScalarKind.Text : throw CreateMismatchError(scalar, at),
+            CoreTagPrefix + "int" => ScalarKind.Integer,
+            CoreTagPrefix + "float" => ScalarKind.Float,
+            CoreTagPrefix + "bool" => ScalarKind.Bool,
+            CoreTagPrefix + "null" => ScalarKind.Null,
             _ => scalar.Style is ScalarStyle.Plain ? plain : ScalarKind.Text,
         };
 
@@ -76,7 +76,7 @@ internal static partial class YamlTagParser
 
     private static string? GetTagName(NodeEvent node) => node.Tag.IsEmpty ? null : node.Tag.IsNonSpecific ? "!" : node.Tag.Value;
 
-    private static string FormatTag(string tag) => tag.StartsWith(Core, StringComparison.Ordinal) ? "!!" + tag[Core.Length..] : tag;
+    private static string FormatTag(string tag) => tag.StartsWith(CoreTagPrefix, StringComparison.Ordinal) ? "!!" + tag[CoreTagPrefix.Length..] : tag;
 
     // source: yaml.org/type/timestamp.html
     [GeneratedRegex(@"\A[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}(?:(?:[Tt]|[ \t]+)[0-9]{1,2}:[0-9]{2}:[0-9]{2}(?:\.[0-9]*)?(?:[ \t]*(?:Z|[-+][0-9]{1,2}(?::[0-9]{2})?))?)?\z")]

@@ -11,7 +11,7 @@ internal static class DurationParser
         ("ns", 1e-9), ("us", 1e-6), ("µs", 1e-6), ("μs", 1e-6), ("ms", 1e-3), ("s", 1), ("m", 60), ("h", 3600), ("d", 86_400), ("w", 604_800),
     ];
 
-    private static readonly double LongestSeconds = TimeSpan.FromDays(3650).TotalSeconds;
+    private static readonly double MaxSeconds = TimeSpan.FromDays(3650).TotalSeconds;
 
     /// <returns>Null if it is not a duration, is negative, or exceeds ten years.</returns>
     public static TimeSpan? Parse(string text)
@@ -36,7 +36,7 @@ internal static class DurationParser
             rest = rest[unit.Unit.Length..];
         }
 
-        return text.Length == 0 || seconds > LongestSeconds ? null : TimeSpan.FromTicks((long)Math.Round(seconds * TimeSpan.TicksPerSecond));
+        return text.Length == 0 || seconds > MaxSeconds ? null : TimeSpan.FromTicks((long)Math.Round(seconds * TimeSpan.TicksPerSecond));
     }
 
     /// <summary>Writes a duration in the form that <see cref="Parse"/> reads.</summary>

@@ -6,10 +6,10 @@ namespace Gantry.Compose.Values;
 internal static class NumberParser
 {
     /// <summary>All permission bits: 7777 in octal.</summary>
-    public const int MostMode = 0xFFF;
+    public const int MaxMode = 0xFFF;
 
     private const decimal NanosPerCpu = 1_000_000_000;
-    private const decimal MostCpus = 1_000_000;
+    private const decimal MaxCpus = 1_000_000;
 
     public static bool TryInteger(string text, out long number)
     {
@@ -24,8 +24,8 @@ internal static class NumberParser
     public static bool TryMode(string text, out int mode)
     {
         var isOctal = TryOctal(text.StartsWith("0o", StringComparison.Ordinal) ? text.AsSpan(2) : text, out var number);
-        mode = isOctal && number <= MostMode ? (int)number : 0;
-        return isOctal && number <= MostMode;
+        mode = isOctal && number <= MaxMode ? (int)number : 0;
+        return isOctal && number <= MaxMode;
     }
 
     /// <summary>Writes permission bits in the form that <see cref="TryMode"/> reads: <c>0440</c>.</summary>
@@ -33,7 +33,7 @@ internal static class NumberParser
 
     /// <returns>Null if it is not a number of CPUs.</returns>
     public static long? ParseCpuNanos(string text) =>
-        decimal.TryParse(text, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var cpus) && cpus is >= 0 and <= MostCpus
+        decimal.TryParse(text, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var cpus) && cpus is >= 0 and <= MaxCpus
             ? (long)Math.Round(cpus * NanosPerCpu)
             : null;
 

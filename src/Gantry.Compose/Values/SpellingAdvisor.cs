@@ -4,12 +4,12 @@ namespace Gantry.Compose.Values;
 internal static class SpellingAdvisor
 {
     // A longer word is not a misspelled key, and the cost of the distance is the product of the lengths.
-    private const int LongestWord = 40;
+    private const int MaxWordLength = 40;
 
     /// <returns>Null if no word is similar.</returns>
     public static string? FindNearest(string word, IEnumerable<string> known)
     {
-        if (word.Length is 0 or > LongestWord)
+        if (word.Length is 0 or > MaxWordLength)
             return null;
 
         // camelCase and kebab-case, as in other systems: stopGracePeriod, read-only.

@@ -15,15 +15,15 @@ namespace Gantry.Ingress.Forwarding;
 /// <param name="path">When it is full, it becomes <c>PATH.1</c>.</param>
 internal sealed class AccessLog(string path, TimeProvider time)
 {
-    private const long LargestBytes = 32 << 20;
-    private const int MostWaiting = 100_000;
+    private const long MaxFileBytes = 32 << 20;
+    private const int MaxPendingLines = 100_000;
 
     /// <summary>Lines of this time are written together.</summary>
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(100);
 
-    private static readonly SearchValues<char> Misleading = SearchValues.Create([.. Enumerable.Range(0, 256).Select(c => (char)c).Where(c => char.IsControl(c) || c == '"')]);
+    private static readonly SearchValues<char> UnsafeCharacters = SearchValues.Create([.. Enumerable.Range(0, 256).Select(c => (char)c).Where(c => char.IsControl(c) || c == '"')]);
 
-    private readonly Channel<string> _lines = Channel.CreateBounded<string>(new BoundedChannelOptions(MostWaiting) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
+    private readonly Channel<string> _lines = Channel.CreateBounded<string>(new BoundedChannelOptions(MaxPendingLines) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
     /// <summary>Adds a failed action and its cause to the request's log line.</summary>
     public static void RecordFailure(HttpContext http, string what, Exception? cause)
@@ -49,7 +49,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
         while (!ct.IsCancellationRequested)
         {
             await ((Task)_lines.Reader.WaitToReadAsync(ct).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Task.Delay(Period, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(FlushInterval, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
                 await WriteWaitingAsync();
@@ -64,7 +64,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
 
     private async Task WriteWaitingAsync()
     {
-        if (new FileInfo(path) is { Exists: true, Length: > LargestBytes })
+        if (new FileInfo(path) is { Exists: true, Length: > MaxFileBytes })
             File.Move(path, $"{path}.1", overwrite: true);
         await using var file = new FileStream(path, new FileStreamOptions { Mode = FileMode.Append, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
         var text = new StringBuilder();
@@ -75,7 +75,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
 
     // A client must not be able to write lines of its own.
     private static string Sanitize(string text) =>
-        text.Length == 0 ? "-" : text.AsSpan().ContainsAny(Misleading) ? string.Concat(text.Select(c => Misleading.Contains(c) ? '?' : c)) : text;
+        text.Length == 0 ? "-" : text.AsSpan().ContainsAny(UnsafeCharacters) ? string.Concat(text.Select(c => UnsafeCharacters.Contains(c) ? '?' : c)) : text;
 
     private sealed record Failure(string Reason);
 }

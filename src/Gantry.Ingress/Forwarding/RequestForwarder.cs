@@ -11,14 +11,14 @@ namespace Gantry.Ingress.Forwarding;
 internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider time)
 {
     /// <summary>Larger request bodies are not buffered, so those requests are not retried.</summary>
-    private const int LongestKeptBody = 64 << 10;
+    private const int MaxBufferedBodyBytes = 64 << 10;
 
     /// <summary>WebSockets and event streams may be silent for long. Dead connections end by TCP's keep-alive.</summary>
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromHours(24);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromHours(24);
 
-    private static readonly ForwarderRequestConfig Settings = new() { ActivityTimeout = LongestSilence };
+    private static readonly ForwarderRequestConfig Settings = new() { ActivityTimeout = IdleTimeout };
 
-    private static readonly HashSet<string> Repeatable = new(["GET", "HEAD", "OPTIONS", "PUT", "DELETE"], StringComparer.Ordinal);
+    private static readonly HashSet<string> RetryableMethods = new(["GET", "HEAD", "OPTIONS", "PUT", "DELETE"], StringComparer.Ordinal);
 
     /// <returns>Null if a task has answered, or the client is gone.</returns>
     public async Task<DirectResponse?> SendAsync(HttpContext http, ServiceRoute route)
@@ -97,7 +97,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         var isH2c = rule.IsH2c || IsGrpc(request);
         return !isH2c && rule.IdleTimeout == TimeSpan.Zero ? Settings : Settings with
         {
-            ActivityTimeout = rule.IdleTimeout > TimeSpan.Zero ? rule.IdleTimeout : LongestSilence,
+            ActivityTimeout = rule.IdleTimeout > TimeSpan.Zero ? rule.IdleTimeout : IdleTimeout,
             Version = isH2c ? HttpVersion.Version20 : null,
             VersionPolicy = isH2c ? HttpVersionPolicy.RequestVersionExact : null,
         };
@@ -111,9 +111,9 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
     /// <returns>False if it must not be repeated.</returns>
     private static bool TryMakeRepeatable(HttpRequest request)
     {
-        if (!Repeatable.Contains(request.Method))
+        if (!RetryableMethods.Contains(request.Method))
             return false;
-        if (request.ContentLength is not (> 0 and <= LongestKeptBody and var length))
+        if (request.ContentLength is not (> 0 and <= MaxBufferedBodyBytes and var length))
             return request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false };
         request.Body = new ReplayableBody(request.Body, (int)length);
         return true;

@@ -12,7 +12,7 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
     private const int StandardHttpsPort = 443;
 
     /// <summary>How long requests wait for a paused service: as long as most clients do.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
 
     private readonly ForwardAuthCheck _auth = new(time);
     private readonly Lazy<ResponseCompressor> _compressor = new(() => new ResponseCompressor());
@@ -92,7 +92,7 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         {
             var current = _current;
             var route = current.Table.Find(host, path);
-            var left = LongestPause - time.GetElapsedTime(since);
+            var left = MaxPause - time.GetElapsedTime(since);
             if (route is not { Upstream.IsPaused: true } || left <= TimeSpan.Zero)
                 return route;
             await current.Replaced.Task.WaitAsync(left, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

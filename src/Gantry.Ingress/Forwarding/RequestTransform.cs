@@ -12,7 +12,7 @@ namespace Gantry.Ingress.Forwarding;
 /// <param name="late">Cancelled when the task has not begun its answer in time; null: it may take as long as it wants.</param>
 internal sealed class RequestTransform(ServiceRoute route, Destination destination, CancellationTokenSource? late) : HttpTransformer
 {
-    private static readonly UriCreationOptions Verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
+    private static readonly UriCreationOptions VerbatimUriOptions = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     /// <summary>
     /// Returns the name of the sticky-session cookie. Each service has its own, since several may share a host.
@@ -24,7 +24,7 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
     {
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
         var target = RequestTarget.FromRequest(httpContext).Rewrite(route);
-        proxyRequest.RequestUri = new Uri(string.Concat(destinationPrefix, target.Path.AsSpan(1), target.Query), in Verbatim);
+        proxyRequest.RequestUri = new Uri(string.Concat(destinationPrefix, target.Path.AsSpan(1), target.Query), in VerbatimUriOptions);
 
         // YARP drops it (findings/yarp-drops-upgrade-insecure-requests.sh).
         var headers = httpContext.Request.Headers;

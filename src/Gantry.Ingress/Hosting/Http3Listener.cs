@@ -15,9 +15,9 @@ namespace Gantry.Ingress.Hosting;
 internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFolder folder, TimeProvider time, ILogger log)
 {
     /// <summary>How long open requests may continue once another process waits for the port.</summary>
-    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan RetryPeriod = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly string _altSvc = $"h3=\":{address.Port}\"";
     private volatile bool _isListening;
@@ -60,7 +60,7 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
         _isListening = true;
         await Task.Delay(Timeout.InfiniteTimeSpan, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _isListening = false;
-        using var patience = new CancellationTokenSource(Drain, time);
+        using var patience = new CancellationTokenSource(DrainTimeout, time);
         await server.StopAsync(patience.Token);
     }
 
@@ -75,7 +75,7 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
             }
             catch (IOException)
             {
-                await Task.Delay(RetryPeriod, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryInterval, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 

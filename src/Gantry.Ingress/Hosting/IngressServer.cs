@@ -25,11 +25,11 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     /// <summary>
     /// How long streams to a task may continue after it leaves the service: about as long as the task itself may run.
     /// </summary>
-    private static readonly TimeSpan TaskDrain = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TaskDrainTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ILogger _log = logs.CreateLogger<IngressServer>();
     private readonly SemaphoreSlim _applying = new(1);
-    private readonly IngressRouteTableBuilder _tables = new(TaskDrain, time);
+    private readonly IngressRouteTableBuilder _tables = new(TaskDrainTimeout, time);
     private readonly CertificateTable _certificates = new();
     private readonly ServiceRequestCounters _counters = new();
     private readonly PublicListenerOptions _listeners = new();
@@ -61,7 +61,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         var quic = http3?.RunAsync(BuildQuicApplication, finished) ?? Task.CompletedTask;
         await Task.Delay(Timeout.InfiniteTimeSpan, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await control.StopAsync(CancellationToken.None);
-        using var patience = new CancellationTokenSource(IngressServerProcess.Drain, time);
+        using var patience = new CancellationTokenSource(IngressServerProcess.DrainTimeout, time);
         await open.StopAsync(patience.Token);
         await quic;
         await ended.CancelAsync();

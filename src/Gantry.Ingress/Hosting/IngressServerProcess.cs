@@ -10,12 +10,12 @@ internal sealed class IngressServerProcess : IDisposable
     public const string Ready = "ready";
 
     /// <summary>How long it may take to start. A debug build compiles itself meanwhile.</summary>
-    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>How long open connections may continue after its successor has taken over.</summary>
-    public static readonly TimeSpan Drain = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(10);
 
-    private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Process _process;
     private readonly IngressRuntimeFolder _folder;
@@ -61,7 +61,7 @@ internal sealed class IngressServerProcess : IDisposable
 
     public async Task<bool> IsReadyAsync(CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(ReadyWithin, _time);
+        using var patience = new CancellationTokenSource(ReadyTimeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         try
         {
@@ -90,7 +90,7 @@ internal sealed class IngressServerProcess : IDisposable
     /// <summary>The node has no ingress any more: open connections are not waited for.</summary>
     public async Task WaitForRemovalAsync()
     {
-        using var patience = new CancellationTokenSource(EndsWithin, _time);
+        using var patience = new CancellationTokenSource(ExitTimeout, _time);
         await _process.WaitForExitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_process.HasExited)
             _process.Kill();

@@ -16,15 +16,15 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
 {
     private const int Backlog = 4096;
 
-    private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// A process that exits within this time is restarted with a delay, since it would probably exit again.
     /// </summary>
-    private static readonly TimeSpan ProvenAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinStableUptime = TimeSpan.FromSeconds(1);
 
     /// <summary>Short enough that its replacement still answers within a second.</summary>
-    private static readonly TimeSpan EarlyExitPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan EarlyExitDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly List<Listener> _listeners = [.. new[] { (http, "--http"), (https, "--https") }.Where(l => l.Item1 is not null).Select(l => new Listener(l.Item1!, l.Item2))];
     private readonly List<IngressServerProcess> _leaving = [];
@@ -52,8 +52,8 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
                 LogDied(died.Id, died.ExitCode);
                 died.Dispose();
                 current = null;
-                if (died.Age < ProvenAfter)
-                    await WaitAsync(EarlyExitPause, ct);
+                if (died.Age < MinStableUptime)
+                    await WaitAsync(EarlyExitDelay, ct);
             }
 
             if (current is null || isChanged || _isReplacing)
@@ -63,7 +63,7 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
             }
 
             _leaving.RemoveAll(p => p.IsGone());
-            await WaitAsync(CheckPeriod, ct);
+            await WaitAsync(CheckInterval, ct);
         }
 
         await EndAsync(current);

@@ -12,7 +12,7 @@ namespace Gantry.Ingress.Hosting;
 /// </summary>
 internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimeProvider time) : IConnectionListenerFactory, IConnectionListenerFactorySelector, IDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly SocketConnectionContextFactory _connections = new(new SocketConnectionFactoryOptions(), logs.CreateLogger<InheritedSocketListenerFactory>());
 
@@ -47,7 +47,7 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
                 catch (SocketException full) when (full.SocketErrorCode == SocketError.TooManyOpenSockets)
                 {
                     // Clients wait in the kernel's queue until others have left.
-                    await Task.Delay(Pause, time, _unbound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await Task.Delay(RetryDelay, time, _unbound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
                 catch (SocketException)
                 {

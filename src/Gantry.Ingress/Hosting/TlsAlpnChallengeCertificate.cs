@@ -17,7 +17,7 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
     private static readonly SslApplicationProtocol Protocol = new("acme-tls/1");
 
     /// <summary>As long as a handshake may take.</summary>
-    private static readonly TimeSpan HelloWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
 
@@ -32,7 +32,7 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
     public static async Task DetectChallengeAsync(ConnectionContext connection)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        patience.CancelAfter(HelloWithin);
+        patience.CancelAfter(HelloTimeout);
         try
         {
             while (!await HasReadAsync(connection, patience.Token))

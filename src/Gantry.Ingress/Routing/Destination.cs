@@ -22,7 +22,7 @@ internal sealed class Destination : IDisposable
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a destination to which no connection could be opened is the last choice.</summary>
-    private static readonly TimeSpan AvoidedFor = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FailureCooldown = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _ended;
@@ -56,7 +56,7 @@ internal sealed class Destination : IDisposable
 
     public int Requests => Volatile.Read(ref _uses) - 1;
 
-    public bool IsFailing => Volatile.Read(ref _failedAt) is var at && at != 0 && _time.GetElapsedTime(at) < AvoidedFor;
+    public bool IsFailing => Volatile.Read(ref _failedAt) is var at && at != 0 && _time.GetElapsedTime(at) < FailureCooldown;
 
     /// <summary>Creates a handler that adds nothing to requests, and changes nothing in responses.</summary>
     [SuppressMessage("Usage", "CA2262", Justification = "The value is in kibibytes.")]

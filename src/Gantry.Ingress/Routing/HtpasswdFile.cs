@@ -10,12 +10,12 @@ internal sealed class HtpasswdFile(string text)
     private const string Scheme = "Basic ";
 
     /// <summary>Passwords are slow to check, on purpose, and browsers send them with each request.</summary>
-    private const int MostRemembered = 1_000;
+    private const int MaxCacheEntries = 1_000;
 
     /// <summary>
     /// Limits password checks to one core, so that a brute-force attack cannot starve other requests.
     /// </summary>
-    private static readonly SemaphoreSlim Checking = new(1);
+    private static readonly SemaphoreSlim VerificationLock = new(1);
 
     private readonly Dictionary<string, string> _hashes = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Select(line => line.Split(':', 2)).Where(parts => parts.Length == 2).GroupBy(parts => parts[0], StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Last()[1], StringComparer.Ordinal);
@@ -35,18 +35,18 @@ internal sealed class HtpasswdFile(string text)
             return true;
         if (Read(authorization[Scheme.Length..]) is not [var name, var password] || !_hashes.TryGetValue(name, out var hash))
             return false;
-        await Checking.WaitAsync(ct);
+        await VerificationLock.WaitAsync(ct);
         try
         {
             // A browser asks for all parts of a page at once.
             var isRight = _admitted.ContainsKey(key) || await Task.Run(() => Matches(password, hash), ct);
-            if (isRight && _admitted.Count < MostRemembered)
+            if (isRight && _admitted.Count < MaxCacheEntries)
                 _admitted[key] = true;
             return isRight;
         }
         finally
         {
-            Checking.Release();
+            VerificationLock.Release();
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
     private const string NextFile = "ca-next.pem";
 
     /// <summary>The previous CA's certificate. Exists as long as that CA is accepted.</summary>
-    private const string BeforeFile = "ca-before.pem";
+    private const string PreviousFile = "ca-before.pem";
 
     /// <summary>The current CA's certificate signed by the previous CA.</summary>
     private const string CrossSignedFile = "ca-cross.pem";
@@ -30,7 +30,7 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
         if (keys.Read(CertificateFile) is not { } certificate || keys.Read(KeyFile) is not { } key)
             return null;
         var issuing = X509Certificate2.CreateFromPem(certificate, key);
-        return new ClusterCaKeys(issuing, ReadCertificate(BeforeFile), ReadCertificate(CrossSignedFile));
+        return new ClusterCaKeys(issuing, ReadCertificate(PreviousFile), ReadCertificate(CrossSignedFile));
     }
 
     public void WriteFirst(ClusterCaKeys made)
@@ -51,7 +51,7 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
         PutInPlace(text);
     }
 
-    public void ForgetBefore() => keys.Delete(BeforeFile);
+    public void ForgetBefore() => keys.Delete(PreviousFile);
 
     // Idempotent: all that it needs is in the text, whose file is deleted last.
     private void PutInPlace(string next)
@@ -60,7 +60,7 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
         var (issuing, crossSigned, before) = (certificates[0], certificates[1], certificates[2]);
         using var key = ECDsa.Create();
         key.ImportFromPem(next);
-        keys.Write(BeforeFile, before.ExportCertificatePem());
+        keys.Write(PreviousFile, before.ExportCertificatePem());
         keys.Write(CrossSignedFile, crossSigned.ExportCertificatePem());
         keys.Write(KeyFile, key.ExportPkcs8PrivateKeyPem());
         Failpoint.Hit("ca.between-files");

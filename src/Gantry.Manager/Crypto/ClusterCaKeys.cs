@@ -16,8 +16,8 @@ namespace Gantry.Manager.Crypto;
 internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2? Before = null, X509Certificate2? CrossSigned = null)
 {
     private const string Name = "CN=Gantry cluster CA";
-    private const string ServerUse = "1.3.6.1.5.5.7.3.1";
-    private const string ClientUse = "1.3.6.1.5.5.7.3.2";
+    private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuthOid = "1.3.6.1.5.5.7.3.2";
     private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
 
     /// <summary>SHA-256 of the certificate, 64 hexadecimal digits.</summary>
@@ -38,7 +38,7 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     public static ClusterCaKeys Create(DateTimeOffset now)
     {
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return new ClusterCaKeys(CreateAuthorityRequest(pair).CreateSelfSigned(now - ClusterCertificateAuthority.Backdated, now + AuthorityLifetime));
+        return new ClusterCaKeys(CreateAuthorityRequest(pair).CreateSelfSigned(now - ClusterCertificateAuthority.BackdateMargin, now + AuthorityLifetime));
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
             alternatives.AddDnsName(name);
         foreach (var address in addresses.Distinct())
             alternatives.AddIpAddress(address);
-        var request = CreateRequest("gantry-server", new PublicKey(pair), ServerUse);
+        var request = CreateRequest("gantry-server", new PublicKey(pair), ServerAuthOid);
         request.CertificateExtensions.Add(alternatives.Build());
         using var issued = Sign(request, now, ClusterCertificateAuthority.ServerLifetime);
         return issued.CopyWithPrivateKey(pair);
@@ -77,7 +77,7 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     /// request.
     /// </summary>
     public X509Certificate2 IssueNode(PublicKey key, NodeId node, TimeSpan life, DateTimeOffset now) =>
-        Sign(CreateRequest(node.ToString(), key, ClientUse), now, life);
+        Sign(CreateRequest(node.ToString(), key, ClientAuthOid), now, life);
 
     /// <summary>
     /// Finds the CA that issued a node's certificate. The caller must check whether it is currently valid and not
@@ -92,7 +92,7 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     private static bool HasIssuedToNode(X509Certificate2 authority, X509Certificate2 certificate)
     {
         using var chain = new X509Chain { ChainPolicy = ClusterCertificateValidator.CreatePolicy([authority]) };
-        chain.ChainPolicy.ApplicationPolicy.Add(new Oid(ClientUse));
+        chain.ChainPolicy.ApplicationPolicy.Add(new Oid(ClientAuthOid));
 
         // Validity is checked against the manager's own clock, and reported separately from a foreign signature.
         chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
@@ -131,7 +131,7 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     private X509Certificate2 Sign(CertificateRequest request, DateTimeOffset now, TimeSpan lifetime)
     {
         var (first, last) = (new DateTimeOffset(Issuing.NotBefore), new DateTimeOffset(Issuing.NotAfter));
-        var (from, until) = (now - ClusterCertificateAuthority.Backdated, now + lifetime);
+        var (from, until) = (now - ClusterCertificateAuthority.BackdateMargin, now + lifetime);
         return request.Create(Issuing, from > first ? from : first, until < last ? until : last, RandomNumberGenerator.GetBytes(16));
     }
 }

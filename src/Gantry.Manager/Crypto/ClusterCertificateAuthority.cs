@@ -13,7 +13,7 @@ internal sealed class ClusterCertificateAuthority
     /// Certificates are valid from this long before their issue, because clocks of other machines may be behind, mostly
     /// due to a wrong time zone.
     /// </summary>
-    public static readonly TimeSpan Backdated = TimeSpan.FromDays(1);
+    public static readonly TimeSpan BackdateMargin = TimeSpan.FromDays(1);
 
     private readonly Lock _lock = new();
     private readonly ClusterCaFiles _files;

@@ -9,8 +9,8 @@ namespace Gantry.Manager.Crypto;
 /// </summary>
 internal sealed class LoginRateLimiter(TimeProvider time)
 {
-    private const int MostFailures = 10;
-    private const int MostEntries = 10_000;
+    private const int MaxFailures = 10;
+    private const int MaxEntries = 10_000;
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
@@ -28,7 +28,7 @@ internal sealed class LoginRateLimiter(TimeProvider time)
         lock (_lock)
         {
             var (ofAddress, ofUser) = (GetAttempts(_ofAddresses, address, now), GetAttempts(_ofUsers, name, now));
-            if (ofAddress.Count >= (ofUser.Count >= MostFailures ? 1 : MostFailures))
+            if (ofAddress.Count >= (ofUser.Count >= MaxFailures ? 1 : MaxFailures))
                 return ofAddress.Until - now;
             _ofAddresses[address] = ofAddress with { Count = ofAddress.Count + 1 };
             _ofUsers[name] = ofUser with { Count = ofUser.Count + 1 };
@@ -49,7 +49,7 @@ internal sealed class LoginRateLimiter(TimeProvider time)
     private static Attempts GetAttempts<TKey>(Dictionary<TKey, Attempts> attempts, TKey key, DateTimeOffset now)
         where TKey : notnull
     {
-        if (attempts.Count >= MostEntries)
+        if (attempts.Count >= MaxEntries)
         {
             foreach (var old in attempts.Where(a => a.Value.Until <= now).Select(a => a.Key).ToList())
                 attempts.Remove(old);

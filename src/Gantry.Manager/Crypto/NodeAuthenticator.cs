@@ -11,7 +11,7 @@ namespace Gantry.Manager.Crypto;
 /// </summary>
 internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, StateStore store, TimeProvider time)
 {
-    private const string JoinAgain = "Join again with a new token (gantry node token create). If you keep the data directory, the machine joins as the same node.";
+    private const string RejoinHint = "Join again with a new token (gantry node token create). If you keep the data directory, the machine joins as the same node.";
 
     // Verifying a signature takes longer than answering a heartbeat. A connection uses the same certificate object as
     // long as it lives.
@@ -21,7 +21,7 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
     {
         var known = _checked.GetValue(certificate, Check);
         if (known is not { Node: { } id, Issuer: { } issuer })
-            return new NodeAuthenticationResult.AuthenticationFailed($"This certificate was not issued by this cluster, or the CA was rotated since (gantry ca rotate). {JoinAgain}");
+            return new NodeAuthenticationResult.AuthenticationFailed($"This certificate was not issued by this cluster, or the CA was rotated since (gantry ca rotate). {RejoinHint}");
 
         var now = time.GetUtcNow();
         if (now < known.From || now >= known.Until)
@@ -32,7 +32,7 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
 
         // Checked each time: a connection may outlive the CA of its certificate.
         if (!authority.Keys.Fingerprints.Contains(issuer))
-            return new NodeAuthenticationResult.AuthenticationFailed($"The certificate of node {id} was issued by a CA that has been replaced (gantry ca rotate). {JoinAgain}");
+            return new NodeAuthenticationResult.AuthenticationFailed($"The certificate of node {id} was issued by a CA that has been replaced (gantry ca rotate). {RejoinHint}");
 
         if (store.Current.Find(id) is not { } node)
             return new NodeAuthenticationResult.AuthenticationFailed($"Node {id} was removed from the cluster. To add the machine again, join with a new token (gantry node token create).");

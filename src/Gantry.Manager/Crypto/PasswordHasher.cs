@@ -6,7 +6,7 @@ namespace Gantry.Manager.Crypto;
 /// <summary>Hashes passwords with PBKDF2, slowly on purpose: <c>pbkdf2-sha256:ROUNDS:SALT:HASH</c>.</summary>
 internal static class PasswordHasher
 {
-    public const int ShortestPassword = 10;
+    public const int MinPasswordLength = 10;
 
     /// <summary>As OWASP recommends.</summary>
     private const int Rounds = 600_000;
@@ -18,7 +18,7 @@ internal static class PasswordHasher
     /// <summary>
     /// A dummy hash that takes as long to check as a real one, so that timing does not reveal which users exist.
     /// </summary>
-    private static readonly string OfNobody = Write(new byte[SaltBytes], new byte[HashBytes]);
+    private static readonly string DummyHash = Write(new byte[SaltBytes], new byte[HashBytes]);
 
     public static string Hash(string password)
     {
@@ -29,7 +29,7 @@ internal static class PasswordHasher
     /// <param name="hash">Null: there is no such user, or they have no password.</param>
     public static bool Matches(string password, string? hash)
     {
-        var parts = (hash ?? OfNobody).Split(':');
+        var parts = (hash ?? DummyHash).Split(':');
         var expected = Convert.FromHexString(parts[3]);
         var found = Rfc2898DeriveBytes.Pbkdf2(password, Convert.FromHexString(parts[2]), int.Parse(parts[1], CultureInfo.InvariantCulture), HashAlgorithmName.SHA256, expected.Length);
         return CryptographicOperations.FixedTimeEquals(found, expected) && hash is not null;

@@ -45,7 +45,7 @@ internal sealed class ServerCertificateProvider(
         lock (_lock)
         {
             // If the clock was set back, the current time may be before the start of validity.
-            if (_shown is null || !ReferenceEquals(_shown.Keys, authority.Keys) || now >= _shown.RenewAt || now < _shown.IssuedAt - ClusterCertificateAuthority.Backdated)
+            if (_shown is null || !ReferenceEquals(_shown.Keys, authority.Keys) || now >= _shown.RenewAt || now < _shown.IssuedAt - ClusterCertificateAuthority.BackdateMargin)
                 _shown = Issue(now);
             return _shown.Context;
         }

@@ -12,7 +12,7 @@ internal sealed class DnsUpdateThrottle(TimeProvider time)
     private const int BytesPerReplica = 20;
 
     /// <summary>Shorter waits are not worth a timer.</summary>
-    private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _lock = new();
     private long _freeAt = time.GetTimestamp();
@@ -27,7 +27,7 @@ internal sealed class DnsUpdateThrottle(TimeProvider time)
             var turn = _freeAt > now ? _freeAt : now;
             _freeAt = turn + (long)(Math.Max(0, replicas) * BytesPerReplica / BytesPerSecond * time.TimestampFrequency);
             var wait = time.GetElapsedTime(now, turn);
-            return replicas <= 0 || wait < Least ? TimeSpan.Zero : wait;
+            return replicas <= 0 || wait < MinDelay ? TimeSpan.Zero : wait;
         }
     }
 }

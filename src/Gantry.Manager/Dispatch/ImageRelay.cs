@@ -12,7 +12,7 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
     /// Transfers from one node at a time, so that its containers keep some of its network. Further nodes wait; they are
     /// served sooner as each node that has received the image can send it too.
     /// </summary>
-    private const int MostPerSource = 3;
+    private const int MaxPerSource = 3;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, int> _sending = [];
@@ -92,7 +92,7 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
                 if (sources.Count == 0)
                     return null;
                 var least = sources.MinBy(n => _sending.GetValueOrDefault(n));
-                if (_sending.GetValueOrDefault(least) < MostPerSource)
+                if (_sending.GetValueOrDefault(least) < MaxPerSource)
                 {
                     _sending[least] = _sending.GetValueOrDefault(least) + 1;
                     return least;

@@ -9,10 +9,10 @@ namespace Gantry.Manager.Dispatch;
 internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbeatTracker pulse, TimeProvider time, ILogger<NodeFailureDetector> log) : LeaderLoop(time, log)
 {
     /// <summary>If a wait took this much longer than planned, the manager itself was suspended and may have missed heartbeats.</summary>
-    private static readonly TimeSpan Overslept = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan LeastWait = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan MostWait = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     private readonly TimeProvider _time = time;
     private readonly HeartbeatMonitor _silence = new(pulse);
@@ -27,7 +27,7 @@ internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbea
             var wait = Wait(_silence.Evaluate(store.Current));
             var asleep = _time.GetTimestamp();
             await pulse.WaitAsync(store.Current.Nodes.Where(n => n.State is NodeState.Down or NodeState.Suspected).Select(n => n.Id), wait, leadership);
-            if (_time.GetElapsedTime(asleep) > wait + Overslept)
+            if (_time.GetElapsedTime(asleep) > wait + StallThreshold)
             {
                 LogOverslept(_time.GetElapsedTime(asleep).TotalSeconds);
                 pulse.Reset();
@@ -39,8 +39,8 @@ internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbea
     {
         var now = _time.GetUtcNow();
         var settles = store.Current.Nodes.Select(n => n.SettledAt - now).Where(w => w is not null).DefaultIfEmpty().Min();
-        var wait = settles is null || plan.NextLook < settles ? plan.NextLook ?? MostWait : settles.Value;
-        return wait < LeastWait ? LeastWait : wait > MostWait ? MostWait : wait;
+        var wait = settles is null || plan.NextLook < settles ? plan.NextLook ?? MaxWait : settles.Value;
+        return wait < MinWait ? MinWait : wait > MaxWait ? MaxWait : wait;
     }
 
     [LoggerMessage(LogLevel.Warning, "This manager was suspended for {Seconds:0} s; restarting the heartbeat timeouts of all nodes")]

@@ -12,7 +12,7 @@ namespace Gantry.Manager.Dispatch;
 /// <param name="NextLook">Time until the next state change if no heartbeat arrives; null if there would be none.</param>
 internal sealed record NodeLivenessDecision(IReadOnlyList<NodeStateChange> Turns, bool IsMassSilence, TimeSpan? NextLook)
 {
-    private const int FewestForMass = 3;
+    private const int MinNodesForMassFailure = 3;
 
     /// <param name="silence">Returns how long a node was silent; null when no heartbeat was received since the manager started.</param>
     public static NodeLivenessDecision Decide(IEnumerable<Node> nodes, Func<NodeId, TimeSpan?> silence, TimeSpan sinceStart, HeartbeatSettings liveness)
@@ -23,7 +23,7 @@ internal sealed record NodeLivenessDecision(IReadOnlyList<NodeStateChange> Turns
 
         // One heartbeat earlier than suspicion, so that the first of many silent nodes is not treated as the only one.
         var quiet = live.Count(h => h.Silence >= liveness.SuspectAfter - liveness.HeartbeatEvery);
-        var isMass = live.Count >= FewestForMass && quiet * 2 > live.Count;
+        var isMass = live.Count >= MinNodesForMassFailure && quiet * 2 > live.Count;
         var turns = heard.Select(h => DecideStateChange(h, isMass, liveness)).OfType<NodeStateChange>().ToList();
         var waits = live.SelectMany(h => (TimeSpan[])[liveness.SuspectAfter - h.Silence, liveness.DownAfter - h.Silence]).Where(w => w > TimeSpan.Zero);
         return new NodeLivenessDecision(turns, isMass, waits.Select(w => (TimeSpan?)w).DefaultIfEmpty().Min());

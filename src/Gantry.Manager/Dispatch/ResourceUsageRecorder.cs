@@ -14,7 +14,7 @@ internal sealed class ResourceUsageRecorder(StateStore store, NodeResourceUsageC
         while (true)
         {
             // From the clock each time: a timer with a period drifts, and would sometimes skip a step.
-            var step = ResourceUsageSeries.SampleEvery.Ticks;
+            var step = ResourceUsageSeries.SampleInterval.Ticks;
             await Task.Delay(TimeSpan.FromTicks(step - (_time.GetUtcNow().Ticks % step)), _time, leadership);
             usages.History.Record(store.Current, usages, _time.GetUtcNow());
         }

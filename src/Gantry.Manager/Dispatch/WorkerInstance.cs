@@ -12,7 +12,7 @@ internal sealed class WorkerInstance(WorkerHello hello)
     /// Maximum number of recorded copies: there may be dozens of machines cloned from one image, and each restart is
     /// another process.
     /// </summary>
-    private const int MostCopies = 16;
+    private const int MaxCopies = 16;
 
     private readonly HashSet<string> _copies = [];
 
@@ -28,6 +28,6 @@ internal sealed class WorkerInstance(WorkerHello hello)
     public bool IsNewCopy(WorkerHello copy)
     {
         lock (_copies)
-            return _copies.Count < MostCopies && _copies.Add(copy.Process ?? "");
+            return _copies.Count < MaxCopies && _copies.Add(copy.Process ?? "");
     }
 }

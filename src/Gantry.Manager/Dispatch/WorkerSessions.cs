@@ -29,10 +29,10 @@ internal sealed class WorkerSessions(
     ImageRelay images,
     TimeProvider time) : IManagerClient
 {
-    private static readonly TimeSpan OpensWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StreamOpenTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Timeout for the old connection's response; shorter than workers wait for the response to their first message.</summary>
-    private static readonly TimeSpan IsThereWithin = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<NodeId, WorkerConnection> _lines = new();
     private readonly ConcurrentDictionary<NodeId, WorkerInstance> _greeted = new();
@@ -179,7 +179,7 @@ internal sealed class WorkerSessions(
     {
         // Just after the manager has started, a node is listed as ready before its worker has connected again.
         if (store.Current.Find(node) is { State: NodeState.Ready } && _reconnected.TryGetValue(node, out var first))
-            await first.Task.WaitAsync(OpensWithin, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await first.Task.WaitAsync(StreamOpenTimeout, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         var name = store.Current.Find(node)?.Name ?? $"{node}";
         if (!_lines.TryGetValue(node, out var line))
@@ -188,11 +188,11 @@ internal sealed class WorkerSessions(
         try
         {
             await line.EnqueueRequestAsync(request, ct);
-            return new WorkerSessionStream(await opened.WaitAsync(OpensWithin, ct), line.Ended);
+            return new WorkerSessionStream(await opened.WaitAsync(StreamOpenTimeout, ct), line.Ended);
         }
         catch (TimeoutException late)
         {
-            throw new WorkerConnectionException($"The worker of node {name} did not respond within {OpensWithin.TotalSeconds:0} s. Check its state with 'gantry node ls'.", late);
+            throw new WorkerConnectionException($"The worker of node {name} did not respond within {StreamOpenTimeout.TotalSeconds:0} s. Check its state with 'gantry node ls'.", late);
         }
         finally
         {
@@ -208,7 +208,7 @@ internal sealed class WorkerSessions(
     {
         if (!_lines.TryGetValue(node, out var line))
             return false;
-        using var patience = new CancellationTokenSource(IsThereWithin, time);
+        using var patience = new CancellationTokenSource(PingTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token, line.Ended);
         try
         {

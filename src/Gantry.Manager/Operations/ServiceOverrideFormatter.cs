@@ -8,7 +8,7 @@ namespace Gantry.Manager.Operations;
 /// </summary>
 internal static class ServiceOverrideFormatter
 {
-    private const string Set = "(set by scale or update)";
+    private const string OverrideNote = "(set by scale or update)";
 
     public static IEnumerable<string> Format(Service service)
     {
@@ -28,17 +28,17 @@ internal static class ServiceOverrideFormatter
     {
         var overrides = service.Overrides;
         if (overrides.Replicas is { } replicas && replicas != next.Replicas)
-            yield return $"{service.FullName}: replicas {replicas} {Set} replaced by {next.Replicas} from the compose file.";
+            yield return $"{service.FullName}: replicas {replicas} {OverrideNote} replaced by {next.Replicas} from the compose file.";
         if (overrides.Image is { } image && image != next.Container.Image)
-            yield return $"{service.FullName}: image {image} {Set} replaced by {next.Container.Image} from the compose file.";
+            yield return $"{service.FullName}: image {image} {OverrideNote} replaced by {next.Container.Image} from the compose file.";
 
         var environment = next.Container.Environment;
         foreach (var (name, value) in overrides.EnvAdd.OrderBy(v => v.Key, StringComparer.Ordinal))
         {
             if (!environment.TryGetValue(name, out var written))
-                yield return $"{service.FullName}: variable {name} {Set} removed, because it is not in the compose file.";
+                yield return $"{service.FullName}: variable {name} {OverrideNote} removed, because it is not in the compose file.";
             else if (written != value)
-                yield return $"{service.FullName}: variable {name} {Set} reset to the value from the compose file.";
+                yield return $"{service.FullName}: variable {name} {OverrideNote} reset to the value from the compose file.";
         }
 
         foreach (var name in overrides.EnvRemove.Where(environment.ContainsKey).Order(StringComparer.Ordinal))

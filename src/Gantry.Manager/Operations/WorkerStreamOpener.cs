@@ -9,7 +9,7 @@ namespace Gantry.Manager.Operations;
 /// <param name="open">Throws <see cref="WorkerConnectionException"/> when the node's worker cannot be reached.</param>
 internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open, IdGenerator ids)
 {
-    private static readonly TimeSpan JoinsWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     /// <param name="make">Creates the request from the stream's id.</param>
     /// <exception cref="WorkerConnectionException">The node's worker cannot be reached.</exception>
@@ -32,7 +32,7 @@ internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, Cance
     /// <returns>Null when there is none.</returns>
     public static async Task<Node?> WaitForReachableNodeAsync(StateStore store, TimeProvider time, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(JoinsWithin, time);
+        using var patience = new CancellationTokenSource(ConnectTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         try
         {

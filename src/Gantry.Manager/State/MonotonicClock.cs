@@ -11,13 +11,13 @@ internal sealed class MonotonicClock : TimeProvider
     /// If a stored time is further ahead than this, the clock was badly wrong and the stored time is ignored.
     /// Certificates are backdated by more than this.
     /// </summary>
-    private static readonly TimeSpan MostAhead = TimeSpan.FromHours(12);
+    private static readonly TimeSpan MaxClockLead = TimeSpan.FromHours(12);
 
     /// <summary>Time servers constantly make corrections smaller than this, and no wait needs to be more exact.</summary>
-    private static readonly TimeSpan Leap = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan JumpThreshold = TimeSpan.FromSeconds(10);
 
     /// <summary>The clock's speed while it catches up: an hour is made up for in ten, and no wait takes noticeably longer.</summary>
-    private const double CatchingUp = 0.9;
+    private const double CatchUpRate = 0.9;
 
     private readonly TimeProvider _machine;
     private readonly Lock _lock = new();
@@ -31,7 +31,7 @@ internal sealed class MonotonicClock : TimeProvider
         _machine = machine;
         _readAt = machine.GetTimestamp();
         var now = machine.GetUtcNow();
-        _now = stored > now && stored - now <= MostAhead ? stored : now;
+        _now = stored > now && stored - now <= MaxClockLead ? stored : now;
         _runsSince = _now;
     }
 
@@ -57,10 +57,10 @@ internal sealed class MonotonicClock : TimeProvider
             var passed = _machine.GetElapsedTime(_readAt);
             _readAt = _machine.GetTimestamp();
             var there = _machine.GetUtcNow();
-            var slowed = _now + (passed * CatchingUp);
-            if (there < slowed && slowed - there <= MostAhead)
+            var slowed = _now + (passed * CatchUpRate);
+            if (there < slowed && slowed - there <= MaxClockLead)
                 return _now = slowed;
-            if (there < slowed || there - _now - passed > Leap)
+            if (there < slowed || there - _now - passed > JumpThreshold)
                 _runsSince = there;
             return _now = there;
         }

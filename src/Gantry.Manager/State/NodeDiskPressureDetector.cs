@@ -16,12 +16,12 @@ internal static class NodeDiskPressureDetector
     /// A full disk counts as free again below this share. The gap is enough for an image, so that log rotation does not
     /// toggle the node's state.
     /// </summary>
-    private const double FreeAgainShare = 0.9;
+    private const double RecoveredShare = 0.9;
 
     /// <param name="wasFull">The previous result.</param>
     /// <returns>False when a value is unknown.</returns>
     public static bool IsFull(bool wasFull, long usedBytes, long bytes) =>
-        usedBytes > 0 && bytes > 0 && GetUsedShare(usedBytes, bytes) >= (wasFull ? FreeAgainShare : FullShare);
+        usedBytes > 0 && bytes > 0 && GetUsedShare(usedBytes, bytes) >= (wasFull ? RecoveredShare : FullShare);
 
     /// <returns>What is wrong with the node, for display; null when nothing is.</returns>
     public static string? FindProblem(Node node) => node is { Problem: null, IsDiskFull: true }

@@ -13,11 +13,11 @@ internal static class NodeLossTracker
     public const string HeldBack = "unreachable, like most other nodes: no tasks are replaced";
 
     /// <summary>Losses further apart than this are treated as unrelated.</summary>
-    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LossWindow = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan FirstProbation = TimeSpan.FromSeconds(10);
-    private const int MostDoublings = 5;
-    private static readonly TimeSpan LongestProbation = FirstProbation * (1 << MostDoublings);
+    private const int MaxDoublings = 5;
+    private static readonly TimeSpan MaxProbation = FirstProbation * (1 << MaxDoublings);
 
     /// <summary>Heartbeats are missing, but the node does not count as down yet.</summary>
     public static bool IsSilent(Node node) => node.State == NodeState.Suspected || node.Problem == HeldBack;
@@ -43,15 +43,15 @@ internal static class NodeLossTracker
         var losses = GetRecentLosses(node, now);
         if (losses.Count < 2)
             return node;
-        var settles = now + (FirstProbation * (1 << Math.Min(losses.Count - 2, MostDoublings)));
-        return node with { SettledAt = settles, Problem = $"became unreachable {losses.Count} times in {Remembered.TotalMinutes:0} minutes: no new tasks until {settles:HH:mm:ss} UTC" };
+        var settles = now + (FirstProbation * (1 << Math.Min(losses.Count - 2, MaxDoublings)));
+        return node with { SettledAt = settles, Problem = $"became unreachable {losses.Count} times in {LossWindow.TotalMinutes:0} minutes: no new tasks until {settles:HH:mm:ss} UTC" };
     }
 
     /// <summary>
     /// Whether a flapping node has now been stable for long enough. A time further in the future than possible was
     /// stored before the clock was set back, and is ignored.
     /// </summary>
-    public static bool HasSettled(Node node, DateTimeOffset now) => node.SettledAt <= now || node.SettledAt > now + LongestProbation;
+    public static bool HasSettled(Node node, DateTimeOffset now) => node.SettledAt <= now || node.SettledAt > now + MaxProbation;
 
-    private static List<DateTimeOffset> GetRecentLosses(Node node, DateTimeOffset now) => [.. node.Losses.Where(l => now - l < Remembered && l <= now)];
+    private static List<DateTimeOffset> GetRecentLosses(Node node, DateTimeOffset now) => [.. node.Losses.Where(l => now - l < LossWindow && l <= now)];
 }

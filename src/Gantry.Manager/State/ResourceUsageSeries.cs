@@ -9,19 +9,19 @@ namespace Gantry.Manager.State;
 internal sealed class ResourceUsageSeries
 {
     /// <summary>How often a sample is added.</summary>
-    public static readonly TimeSpan SampleEvery = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>How far back it reaches.</summary>
-    public static readonly TimeSpan Longest = TimeSpan.FromHours(24);
+    public static readonly TimeSpan MaxWindow = TimeSpan.FromHours(24);
 
     /// <summary>The series of an object without samples. Never modified.</summary>
     public static readonly ResourceUsageSeries Empty = new();
 
     private readonly ResourceUsageRingBuffer[] _rings =
     [
-        new(SampleEvery, TimeSpan.FromHours(1)),
+        new(SampleInterval, TimeSpan.FromHours(1)),
         new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(6)),
-        new(TimeSpan.FromMinutes(5), Longest),
+        new(TimeSpan.FromMinutes(5), MaxWindow),
     ];
 
     public void Add(DateTimeOffset now, ResourceUsageSample sample)
@@ -30,7 +30,7 @@ internal sealed class ResourceUsageSeries
             ring.Add(now, sample);
     }
 
-    /// <param name="last">How far to go back; more than <see cref="Longest"/> gives no more.</param>
+    /// <param name="last">How far to go back; more than <see cref="MaxWindow"/> gives no more.</param>
     public ResourceUsageHistory Read(DateTimeOffset now, TimeSpan last) =>
         (_rings.FirstOrDefault(r => r.Reach >= last) ?? _rings[^1]).Read(now, last);
 

@@ -17,7 +17,7 @@ internal sealed class ResourceUsageSeriesStore
     private DateTimeOffset _recordedAt;
 
     /// <summary>
-    /// Adds what nodes reported last, once per <see cref="ResourceUsageSeries.SampleEvery"/>. Nodes that send no heartbeats are
+    /// Adds what nodes reported last, once per <see cref="ResourceUsageSeries.SampleInterval"/>. Nodes that send no heartbeats are
     /// left out, and removed nodes and services are forgotten.
     /// </summary>
     public void Record(Snapshot state, NodeResourceUsageCache usages, DateTimeOffset now)
@@ -50,7 +50,7 @@ internal sealed class ResourceUsageSeriesStore
         }
     }
 
-    /// <param name="last">How far back, at most <see cref="ResourceUsageSeries.Longest"/>.</param>
+    /// <param name="last">How far back, at most <see cref="ResourceUsageSeries.MaxWindow"/>.</param>
     public ResourceUsageHistory GetClusterHistory(TimeSpan last)
     {
         lock (_lock)
@@ -62,7 +62,7 @@ internal sealed class ResourceUsageSeriesStore
     public ResourceUsageHistory GetHistory(ServiceId service, TimeSpan last) => Read(_services, service, series => series.Read(_recordedAt, last));
 
     /// <returns>Null if no task of the service runs.</returns>
-    public ResourceUsagePoint? GetLatest(ServiceId service) => GetHistory(service, ResourceUsageSeries.SampleEvery).Points is [.., var latest] ? latest : null;
+    public ResourceUsagePoint? GetLatest(ServiceId service) => GetHistory(service, ResourceUsageSeries.SampleInterval).Points is [.., var latest] ? latest : null;
 
     /// <summary>Cores in use in each five minutes of the last hour, oldest first; null for those without data.</summary>
     public IReadOnlyList<double?> GetCpuLastHour(NodeId node) => Read(_nodes, node, series => series.GetCpuLastHour(_recordedAt));

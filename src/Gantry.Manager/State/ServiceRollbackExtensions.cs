@@ -19,7 +19,7 @@ internal static class ServiceRollbackExtensions
         {
             var isToRunOn = service.Spec.Restart.Condition == RestartCondition.Any;
             var worked = tx.State.GetTasks(service.Id)
-                .Where(t => t.Revision != service.Revision && t.HasWorked && !(t.HasCompleted && isToRunOn && t.EndedAt - t.InServiceSince < TaskStabilityCheck.StableFor))
+                .Where(t => t.Revision != service.Revision && t.HasWorked && !(t.HasCompleted && isToRunOn && t.EndedAt - t.InServiceSince < TaskStabilityCheck.MinStableTime))
                 .MaxBy(t => (t.Revision == service.Rollout?.FromRevision, t.CreatedAt));
             return worked is null ? null : tx.State.FindRevision(service.Id, worked.Revision);
         }

@@ -12,7 +12,7 @@ namespace Gantry.Manager.State;
 /// <summary>The cluster's state: an immutable snapshot, transactions on it, and a watch. A single loop applies all changes.</summary>
 internal sealed partial class StateStore : IAsyncDisposable
 {
-    private const int MostAttempts = 64;
+    private const int MaxAttempts = 64;
 
     private readonly IStateBackend _backend;
     private readonly TimeProvider _time;
@@ -109,7 +109,7 @@ internal sealed partial class StateStore : IAsyncDisposable
                 if (await TryUpdateAsync(change, ct) is (true, var result))
                     return result;
             }
-            catch (StoreConflictException conflict) when (attempt < MostAttempts)
+            catch (StoreConflictException conflict) when (attempt < MaxAttempts)
             {
                 LogAgain(conflict.Key, attempt);
             }

@@ -7,12 +7,12 @@ namespace Gantry.Manager.State;
 internal sealed class WatchCache(ClusterRevision floor)
 {
     // A client must reconnect within about this many commits: minutes in a busy cluster.
-    private const int MostSets = 8_192;
+    private const int MaxSets = 8_192;
 
     // Records that only the window keeps in memory: at 400 bytes each about 40 MB at most.
-    private const int MostChanges = 100_000;
+    private const int MaxChanges = 100_000;
 
-    private const int MostAtOnce = 256;
+    private const int MaxBatchSize = 256;
 
     private readonly Lock _lock = new();
     private readonly Queue<ChangeSet> _order = [];
@@ -27,7 +27,7 @@ internal sealed class WatchCache(ClusterRevision floor)
             _order.Enqueue(set);
             _sets.Add(set.Revision.Number, set);
             _changes += set.Count;
-            while (_order.Count > 1 && (_order.Count > MostSets || _changes > MostChanges))
+            while (_order.Count > 1 && (_order.Count > MaxSets || _changes > MaxChanges))
                 DropOldest();
         }
     }
@@ -42,7 +42,7 @@ internal sealed class WatchCache(ClusterRevision floor)
                 throw new RevisionCompactedException(after, _floor);
 
             var found = new List<ChangeSet>();
-            for (var number = after.Number + 1; number <= last.Number && found.Count < MostAtOnce; number++)
+            for (var number = after.Number + 1; number <= last.Number && found.Count < MaxBatchSize; number++)
                 found.Add(_sets[number]);
             return found;
         }

@@ -7,11 +7,11 @@ namespace Gantry.Manager.Transport;
 /// </summary>
 internal sealed class IdempotencyCache(TimeProvider time)
 {
-    public static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
 
     // Responses contain a plan, usually a few kilobytes: 10 MB in total at the usual size.
-    private const int MostKept = 1_000;
-    private const int MostBytes = 32 << 20;
+    private const int MaxEntries = 1_000;
+    private const int MaxBytes = 32 << 20;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Caller, string Key), CachedResponse> _kept = [];
@@ -103,11 +103,11 @@ internal sealed class IdempotencyCache(TimeProvider time)
 
     private void DropOld()
     {
-        var since = time.GetUtcNow() - KeptFor;
+        var since = time.GetUtcNow() - Retention;
         while (_order.TryPeek(out var oldest))
         {
             var isGone = !_kept.TryGetValue(oldest, out var kept);
-            if (!isGone && kept!.At >= since && _order.Count <= MostKept && _bytes <= MostBytes)
+            if (!isGone && kept!.At >= since && _order.Count <= MaxEntries && _bytes <= MaxBytes)
                 return;
             _order.Dequeue();
             if (isGone)

@@ -9,7 +9,7 @@ internal sealed class ListWatchStream<T>(WatchableList<T> feed, StateStore store
     where T : class
 {
     /// <summary>Proxies close a connection that is idle for a minute.</summary>
-    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
     // Items that were sent to the client and not reported as removed since.
     private readonly HashSet<string> _known = [];
@@ -45,7 +45,7 @@ internal sealed class ListWatchStream<T>(WatchableList<T> feed, StateStore store
 
     private async Task<ClusterRevision> SendNextChangesAsync(ServerSentEventWriter events, ClusterRevision at, CancellationToken ct)
     {
-        if (!await store.TryWaitForChangeAsync(at, KeepAlive, time, ct))
+        if (!await store.TryWaitForChangeAsync(at, KeepAliveInterval, time, ct))
         {
             await events.SendKeepAliveAsync(at, ct);
             return at;

@@ -15,14 +15,14 @@ namespace Gantry.Manager.Transport;
 /// </summary>
 internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
 {
-    private const int LongestKey = 255;
+    private const int MaxKeyLength = 255;
     private const int BufferBytes = 64 * 1024;
 
     /// <summary>
     /// How much of an oversized body is read and discarded: a client that is disconnected while sending sees a broken
     /// pipe and never reads the error.
     /// </summary>
-    private const long MostBytesHeardOut = 2 * RequestParser.MostBodyBytes;
+    private const long MaxDrainedBytes = 2 * RequestParser.MaxBodyBytes;
 
     public CancellationToken Aborted => Http.RequestAborted;
 
@@ -42,8 +42,8 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         get
         {
             var key = Http.Request.Headers["Idempotency-Key"].ToString();
-            if (key.Length > LongestKey)
-                throw ApiProblemFactory.CreateInvalidRequest($"The Idempotency-Key has {key.Length} characters; the limit is {LongestKey}.");
+            if (key.Length > MaxKeyLength)
+                throw ApiProblemFactory.CreateInvalidRequest($"The Idempotency-Key has {key.Length} characters; the limit is {MaxKeyLength}.");
             return key.Length > 0 ? key : null;
         }
     }
@@ -104,21 +104,21 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
     public static async Task<MutatingApiRequest> ReadAsync(HttpContext http)
     {
         var length = http.Request.ContentLength;
-        if (length > MostBytesHeardOut)
+        if (length > MaxDrainedBytes)
             throw CreateTooLargeError();
         if (http.Features.Get<Caller>() is not null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-            limit.MaxRequestBodySize = MostBytesHeardOut;
-        using var body = new MemoryStream((int)Math.Min(length ?? 0, RequestParser.MostBodyBytes));
+            limit.MaxRequestBodySize = MaxDrainedBytes;
+        using var body = new MemoryStream((int)Math.Min(length ?? 0, RequestParser.MaxBodyBytes));
         var buffer = new byte[BufferBytes];
         long total = 0;
         while (await http.Request.Body.ReadAsync(buffer, http.RequestAborted) is > 0 and var count)
         {
             total += count;
-            if (total <= RequestParser.MostBodyBytes)
+            if (total <= RequestParser.MaxBodyBytes)
                 await body.WriteAsync(buffer.AsMemory(0, count), http.RequestAborted);
         }
 
-        if (total > RequestParser.MostBodyBytes)
+        if (total > RequestParser.MaxBodyBytes)
             throw CreateTooLargeError();
         var bytes = body.ToArray();
         return http.Features.Get<RequestSignature>() is { } signature && signature.Body != RequestSignature.ComputeHash(bytes)

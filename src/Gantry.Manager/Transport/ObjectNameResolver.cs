@@ -15,9 +15,9 @@ namespace Gantry.Manager.Transport;
 internal static class ObjectNameResolver
 {
     /// <summary>Shorter prefixes are more likely a typing mistake.</summary>
-    private const int ShortestPrefix = 3;
+    private const int MinPrefixLength = 3;
 
-    private const int MostCandidates = 10;
+    private const int MaxCandidates = 10;
 
     extension(Snapshot state)
     {
@@ -125,15 +125,15 @@ internal static class ObjectNameResolver
         task.Slot > 0 ? task.Slot.ToString() == slot : task.NodeId is { } node && (state.Find(node)?.Name == slot || node.ToString() == slot);
 
     private static bool IsPrefix(string text, RandomId id) =>
-        text.Length is >= ShortestPrefix and < RandomId.Length && id.ToString().StartsWith(text, StringComparison.Ordinal);
+        text.Length is >= MinPrefixLength and < RandomId.Length && id.ToString().StartsWith(text, StringComparison.Ordinal);
 
     private static T? GetSingleMatch<T>(string kind, string text, List<T> found, Func<T, string> nameOf)
         where T : class
     {
         if (found.Count <= 1)
             return found.FirstOrDefault();
-        var names = string.Join(", ", found.Select(nameOf).Order(StringComparer.Ordinal).Take(MostCandidates));
-        var more = found.Count > MostCandidates ? $" and {found.Count - MostCandidates} more" : "";
+        var names = string.Join(", ", found.Select(nameOf).Order(StringComparer.Ordinal).Take(MaxCandidates));
+        var more = found.Count > MaxCandidates ? $" and {found.Count - MaxCandidates} more" : "";
         throw ApiProblemFactory.CreateAmbiguous($"'{text}' is ambiguous: it matches {found.Count} {kind}s: {names}{more}. Use one of these.");
     }
 }

@@ -76,7 +76,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
     {
         ApiProblemException known => known,
         JsonException => ApiProblemFactory.CreateInvalidRequest($"Invalid body for {http.Request.Path}: {GetFirstSentence(failure.Message)}"),
-        BadHttpRequestException { StatusCode: 413 } => ApiProblemFactory.CreateTooLarge($"The body is larger than the limit of {RequestParser.MostBodyBytes >> 20} MiB."),
+        BadHttpRequestException { StatusCode: 413 } => ApiProblemFactory.CreateTooLarge($"The body is larger than the limit of {RequestParser.MaxBodyBytes >> 20} MiB."),
         BadHttpRequestException bad => ApiProblemFactory.Create(bad.StatusCode, "Bad request", "invalid_request", bad.Message),
         WorkerConnectionException => ApiProblemFactory.CreateWorkerUnreachable(failure.Message),
         _ => null,

@@ -14,13 +14,13 @@ namespace Gantry.Manager.Transport;
 /// <summary>Parses requests; the error for an invalid value names its field.</summary>
 internal static class RequestParser
 {
-    public const long MostBodyBytes = 16 << 20;
+    public const long MaxBodyBytes = 16 << 20;
 
     /// <summary>The only text that distinguishes this error of the serializer from others; its full message names server types.</summary>
     private const string UnknownMember = "could not be mapped to any";
 
     // The types themselves are lenient: clients and stores use them too, and may read data of newer servers.
-    private static readonly JsonSerializerOptions Strict =
+    private static readonly JsonSerializerOptions StrictOptions =
         new(ApiJsonContext.Default.Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
 
     extension(HttpContext http)
@@ -97,7 +97,7 @@ internal static class RequestParser
     {
         if (body.Length == 0)
             throw ApiProblemFactory.CreateInvalidRequest("The request body is empty; expected JSON.");
-        var type = (JsonTypeInfo<T>)Strict.GetTypeInfo(typeof(T));
+        var type = (JsonTypeInfo<T>)StrictOptions.GetTypeInfo(typeof(T));
         try
         {
             var read = JsonSerializer.Deserialize(body.Span, type);

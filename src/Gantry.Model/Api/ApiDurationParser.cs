@@ -5,7 +5,7 @@ namespace Gantry.Model.Api;
 /// <summary>Durations as people write them on the command line and in URLs: <c>90s</c>, <c>1h30m</c>, <c>2d</c>.</summary>
 public static class ApiDurationParser
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromDays(3650);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(3650);
 
     /// <returns>False if it is not a duration, is negative, or exceeds ten years.</returns>
     public static bool TryParse(string text, out TimeSpan span)
@@ -21,7 +21,7 @@ public static class ApiDurationParser
             if (ParseUnit(rest.Slice(digits, unitLength)) is not { } unit)
                 return false;
             var amount = int.Parse(rest[..digits], CultureInfo.InvariantCulture);
-            if (amount > (Longest - span) / unit)
+            if (amount > (MaxDuration - span) / unit)
                 return false;
             span += unit * amount;
             rest = rest[(digits + unitLength)..];

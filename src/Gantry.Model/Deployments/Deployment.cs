@@ -19,7 +19,7 @@ public sealed record Deployment(
     DateTimeOffset CreatedAt)
 {
     /// <summary>How many <see cref="Tasks"/> are recorded.</summary>
-    public const int MostTasks = 500;
+    public const int MaxTasks = 500;
 
     public IReadOnlyList<ServiceDeploymentProgress> Services { get; init => field = value ?? []; } = [];
 

@@ -5,7 +5,7 @@ namespace Gantry.Model.Ingress;
 /// <summary>The host names of routes. Upper case and a dot at the end make no difference, as in DNS.</summary>
 public static partial class IngressHostNameNormalizer
 {
-    private const int LongestName = 253;
+    private const int MaxNameLength = 253;
 
     public static string Normalize(string host)
     {
@@ -16,7 +16,7 @@ public static partial class IngressHostNameNormalizer
     public static bool IsWildcard(string host) => host.StartsWith("*.", StringComparison.Ordinal);
 
     /// <param name="host">Normalized. A name, an IPv4 address, or <c>*.</c> before a name.</param>
-    public static bool IsValid(string host) => host.Length <= LongestName && SyntaxRegex().IsMatch(host);
+    public static bool IsValid(string host) => host.Length <= MaxNameLength && SyntaxRegex().IsMatch(host);
 
     [GeneratedRegex(@"\A(\*\.)?[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?(\.[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?)*\z")]
     private static partial Regex SyntaxRegex();

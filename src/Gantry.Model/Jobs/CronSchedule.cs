@@ -18,7 +18,7 @@ public sealed class CronSchedule
     /// <summary>
     /// Jobs with more runs than this are not reported: a single missed or extra run does not matter for them.
     /// </summary>
-    private const int MostTold = 8;
+    private const int MaxRunsShown = 8;
 
     private readonly CronExpression _expression;
     private readonly TimeZoneInfo _zone;
@@ -74,7 +74,7 @@ public sealed class CronSchedule
 
         // In UTC no clock changes.
         var scheduled = new CronSchedule(_expression, TimeZoneInfo.Utc).GetRunsBetween(new DateTimeOffset(first, TimeSpan.Zero), first, end);
-        return runs.Count > MostTold || runs.Select(r => r.TimeOfDay).SequenceEqual(scheduled.Select(r => r.TimeOfDay)) ? [] : runs;
+        return runs.Count > MaxRunsShown || runs.Select(r => r.TimeOfDay).SequenceEqual(scheduled.Select(r => r.TimeOfDay)) ? [] : runs;
     }
 
     /// <returns>The minute at which the zone's offset changes; null if that is more than two weeks away.</returns>
@@ -102,7 +102,7 @@ public sealed class CronSchedule
     private List<DateTimeOffset> GetRunsBetween(DateTimeOffset around, DateTime first, DateTime end)
     {
         List<DateTimeOffset> runs = [];
-        for (var run = GetNextOccurrence(around.AddHours(-4)); run < around.AddHours(4) && runs.Count <= MostTold; run = GetNextOccurrence(run.Value))
+        for (var run = GetNextOccurrence(around.AddHours(-4)); run < around.AddHours(4) && runs.Count <= MaxRunsShown; run = GetNextOccurrence(run.Value))
         {
             if (run.Value.DateTime >= first && run.Value.DateTime < end)
                 runs.Add(run.Value);

@@ -13,7 +13,7 @@ public static class AnonymousVolume
     public const string PathLabel = "dev.gantry.volume.path";
 
     private const int MaxPathLetters = 40;
-    private const int HashLetters = 6;
+    private const int HashLength = 6;
 
     /// <summary>The Filesystem Hierarchy Standard allows deleting what is in these; keeping it would tie stateless tasks to a node.</summary>
     private static readonly string[] DisposableFolders = ["/tmp", "/var/tmp", "/run", "/var/run", "/var/cache"];
@@ -23,7 +23,7 @@ public static class AnonymousVolume
     public static string GetNameTemplate(string service, string path)
     {
         var letters = string.Concat(path.Trim('/').Take(MaxPathLetters).Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-'));
-        return $"{service}.{VolumeNameTemplate.Slot}.{letters}-{StableHash.ComputeSha256Hex(path)[..HashLetters]}";
+        return $"{service}.{VolumeNameTemplate.Slot}.{letters}-{StableHash.ComputeSha256Hex(path)[..HashLength]}";
     }
 
     /// <summary>Returns how to create it, with the template as its name.</summary>

@@ -42,7 +42,7 @@ public sealed record ContainerSpec(string Image)
     public string? Hostname { get; init; }
 
     /// <summary>HOST_NAME_MAX of Linux, in bytes.</summary>
-    public const int LongestHostname = 64;
+    public const int MaxHostnameLength = 64;
 
     public bool? Init { get; init; }
 

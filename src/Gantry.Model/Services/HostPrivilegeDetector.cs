@@ -10,7 +10,7 @@ namespace Gantry.Model.Services;
 public static class HostPrivilegeDetector
 {
     // Capabilities that the engine gives to every container anyway.
-    private static readonly HashSet<string> UsualCapabilities = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly HashSet<string> DefaultCapabilities = new(StringComparer.OrdinalIgnoreCase)
     {
         "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT",
     };
@@ -35,7 +35,7 @@ public static class HostPrivilegeDetector
             .Select(m => Privilege.Create($"volumes: {m.Source} of the node", "volumes", $"{m.Source}:{(m is { ReadOnly: true, Recursive: not "writable" } ? "ro" : "rw")}")),
         .. InspectFields(container),
         .. InspectNamespaces(container.Namespaces),
-        .. container.CapAdd.Where(c => !UsualCapabilities.Contains(TrimCapabilityPrefix(c))).Select(c => Privilege.Create($"cap_add: {c}", "cap_add", TrimCapabilityPrefix(c).ToUpperInvariant())),
+        .. container.CapAdd.Where(c => !DefaultCapabilities.Contains(TrimCapabilityPrefix(c))).Select(c => Privilege.Create($"cap_add: {c}", "cap_add", TrimCapabilityPrefix(c).ToUpperInvariant())),
         .. container.SecurityOpt.Where(o => !o.StartsWith("no-new-privileges", StringComparison.Ordinal)).Select(o => Privilege.Create("security_opt", o)),
         .. container.Sysctls.Keys.Where(k => !k.StartsWith("net.", StringComparison.Ordinal)).Select(k => Privilege.Create("sysctls", k)),
         .. container.Devices?.Mapped.Select(d => Privilege.Create("devices", d.Source)) ?? [],

@@ -14,8 +14,8 @@ namespace Gantry.Model.Services;
 /// </param>
 public sealed record Privilege(string Description, string Rule)
 {
-    private const int LongestValue = 200;
-    private const int LongestShown = 120;
+    private const int MaxValueLength = 200;
+    private const int MaxShownLength = 120;
 
     private static readonly string[] RuleFields =
     [
@@ -28,16 +28,16 @@ public sealed record Privilege(string Description, string Rule)
 
     /// <param name="value">A long one, such as a whole security profile, is named by its hash.</param>
     public static Privilege Create(string description, string field, string value) =>
-        new(description, $"{field}={(value.Length <= LongestValue ? value : $"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)))}")}");
+        new(description, $"{field}={(value.Length <= MaxValueLength ? value : $"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)))}")}");
 
     /// <summary>The descriptions in one line, for display.</summary>
     public static string Format(IEnumerable<Privilege> privileges) =>
-        string.Join("; ", privileges.Select(p => p.Description.Length <= LongestShown ? p.Description : p.Description[..LongestShown] + "…").Distinct());
+        string.Join("; ", privileges.Select(p => p.Description.Length <= MaxShownLength ? p.Description : p.Description[..MaxShownLength] + "…").Distinct());
 
     /// <returns>Why a rule could never allow anything, for display; null if it can.</returns>
     public static string? ValidateRule(string rule) => rule.Split('=', 2) switch
     {
-        not [_, { Length: > 0 and <= LongestValue }] => $"'{rule}' is not a rule: write FIELD=VALUE as a refused deploy shows it, for example cap_add=NET_ADMIN.",
+        not [_, { Length: > 0 and <= MaxValueLength }] => $"'{rule}' is not a rule: write FIELD=VALUE as a refused deploy shows it, for example cap_add=NET_ADMIN.",
         [var field, _] when !RuleFields.Contains(field) => $"The rule '{rule}' has an unknown field. Use one of: {string.Join(", ", RuleFields)}.",
         ["volumes", var path] when !IsHostPath(path) => $"The rule '{rule}' needs one absolute path without wildcards, and :ro or :rw, for example volumes=/srv/shop:ro.",
         ["cap_add", var name] when name.Any(char.IsLower) || name.StartsWith("CAP_", StringComparison.Ordinal) => $"The rule '{rule}' needs the capability in capitals and without CAP_, for example cap_add=NET_ADMIN.",

@@ -12,11 +12,11 @@ public sealed record RestartPolicy(
 {
     public static readonly RestartPolicy Default = new();
 
-    private static readonly TimeSpan FirstBackOff = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestBackOff = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(60);
 
     // 1, 2, 4, 8, 16 and 32 s; from then on the longest.
-    private const int GrowingBackOffs = 6;
+    private const int BackoffSteps = 6;
 
     /// <summary>Returns the wait before a restart: the crash-loop back-off, but at least <see cref="Delay"/>.</summary>
     /// <param name="restartCount">The number of consecutive restarts, including this one.</param>
@@ -25,8 +25,8 @@ public sealed record RestartPolicy(
         var backOff = restartCount switch
         {
             < 1 => TimeSpan.Zero,
-            > GrowingBackOffs => LongestBackOff,
-            _ => FirstBackOff * (1 << (restartCount - 1)),
+            > BackoffSteps => MaxBackoff,
+            _ => InitialBackoff * (1 << (restartCount - 1)),
         };
         return backOff > Delay ? backOff : Delay;
     }
@@ -34,8 +34,8 @@ public sealed record RestartPolicy(
     /// <summary>Returns how long a task that always fails at once takes to be restarted this often.</summary>
     public TimeSpan GetTotalDelay(int count)
     {
-        var growing = Enumerable.Range(1, Math.Min(count, GrowingBackOffs)).Sum(i => GetDelay(i).TotalSeconds);
-        var seconds = growing + (Math.Max(0, count - GrowingBackOffs) * GetDelay(GrowingBackOffs + 1).TotalSeconds);
+        var growing = Enumerable.Range(1, Math.Min(count, BackoffSteps)).Sum(i => GetDelay(i).TotalSeconds);
+        var seconds = growing + (Math.Max(0, count - BackoffSteps) * GetDelay(BackoffSteps + 1).TotalSeconds);
         return seconds < TimeSpan.MaxValue.TotalSeconds ? TimeSpan.FromSeconds(seconds) : TimeSpan.MaxValue;
     }
 }

@@ -16,7 +16,7 @@ public sealed record ClusterSettings(
     public const string DefaultAddressPool = "10.128.0.0/9";
 
     /// <summary>Certificates are renewed after two thirds: a node may be offline for 30 days and still reconnect on its own.</summary>
-    public static readonly TimeSpan DefaultNodeCertificateLife = TimeSpan.FromDays(90);
+    public static readonly TimeSpan DefaultNodeCertificateLifetime = TimeSpan.FromDays(90);
 
     /// <summary>The configured timeouts for unreachable nodes. Null: <see cref="Settings.HeartbeatSettings.Default"/>.</summary>
     public HeartbeatSettings? ChosenLiveness { get; init; }
@@ -25,7 +25,7 @@ public sealed record ClusterSettings(
 
     public NodeTrafficEncryptionMode Mesh { get; init; } = NodeTrafficEncryptionMode.WireGuard;
 
-    /// <summary>The configured lifetime of node certificates. Null: <see cref="DefaultNodeCertificateLife"/>.</summary>
+    /// <summary>The configured lifetime of node certificates. Null: <see cref="DefaultNodeCertificateLifetime"/>.</summary>
     public TimeSpan? ChosenNodeCertificateLife { get; init; }
 
     /// <summary>The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.</summary>
@@ -37,7 +37,7 @@ public sealed record ClusterSettings(
     /// <summary>Null when no CA rotation is in progress.</summary>
     public CaRotation? CaRotation { get; init; }
 
-    public TimeSpan NodeCertificateLife => ChosenNodeCertificateLife ?? DefaultNodeCertificateLife;
+    public TimeSpan NodeCertificateLife => ChosenNodeCertificateLife ?? DefaultNodeCertificateLifetime;
 
     public HeartbeatSettings Liveness => ChosenLiveness ?? HeartbeatSettings.Default;
 }

@@ -18,20 +18,20 @@ public sealed record HeartbeatSettings(TimeSpan HeartbeatEvery, TimeSpan Suspect
     public static readonly HeartbeatSettings Default =
         new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(15));
 
-    private static readonly TimeSpan LeastHeartbeat = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MostHeartbeat = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan MostPatience = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MinHeartbeatInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxHeartbeatInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(1);
 
     /// <returns>What is invalid, in one sentence for display; null when everything is valid.</returns>
     public string? Validate()
     {
-        if (HeartbeatEvery < LeastHeartbeat || HeartbeatEvery > MostHeartbeat)
+        if (HeartbeatEvery < MinHeartbeatInterval || HeartbeatEvery > MaxHeartbeatInterval)
             return $"The heartbeat interval must be from 100 ms to 1 min, not {FormatDuration(HeartbeatEvery)}.";
         if (SuspectAfter < 2 * HeartbeatEvery)
             return $"--suspect-after must be at least two heartbeat intervals ({FormatDuration(2 * HeartbeatEvery)}), not {FormatDuration(SuspectAfter)}.";
-        if (DownAfter <= SuspectAfter || DownAfter > MostPatience)
+        if (DownAfter <= SuspectAfter || DownAfter > MaxTimeout)
             return $"--down-after must be longer than --suspect-after ({FormatDuration(SuspectAfter)}) and at most one day, not {FormatDuration(DownAfter)}.";
-        return RestartGrace < DownAfter || RestartGrace > MostPatience
+        return RestartGrace < DownAfter || RestartGrace > MaxTimeout
             ? $"--restart-grace must be at least as long as --down-after ({FormatDuration(DownAfter)}) and at most one day, not {FormatDuration(RestartGrace)}."
             : null;
     }

@@ -7,7 +7,7 @@ namespace Gantry.Model.Stacks;
 /// <param name="Path">As shown in messages; never opened by the server.</param>
 public sealed record BundleFile(string Path, string Content)
 {
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>The content is binary, and encoded as base64.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -17,7 +17,7 @@ public sealed record BundleFile(string Path, string Content)
     {
         try
         {
-            return new BundleFile(path, Strict.GetString(bytes));
+            return new BundleFile(path, StrictUtf8.GetString(bytes));
         }
         catch (DecoderFallbackException)
         {
@@ -25,5 +25,5 @@ public sealed record BundleFile(string Path, string Content)
         }
     }
 
-    public byte[] GetBytes() => IsBase64 ? Convert.FromBase64String(Content) : Strict.GetBytes(Content);
+    public byte[] GetBytes() => IsBase64 ? Convert.FromBase64String(Content) : StrictUtf8.GetBytes(Content);
 }

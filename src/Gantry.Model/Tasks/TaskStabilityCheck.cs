@@ -7,15 +7,15 @@ public static class TaskStabilityCheck
     /// Without a health check a successful start proves little: a process without its database often ends a moment
     /// later. A task must run this long before a deployment counts it and an update goes on to the next slot.
     /// </summary>
-    public static readonly TimeSpan StableFor = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan MinStableTime = TimeSpan.FromSeconds(2);
 
     /// <summary>A node has usually applied the rules of a published port within 100 ms.</summary>
-    public static readonly TimeSpan PublishedWithin = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan PublishTimeout = TimeSpan.FromSeconds(5);
 
     extension(ServiceTask task)
     {
         /// <summary>Whether the task was in service and did not fail shortly afterwards.</summary>
-        public bool HasWorked => task.InServiceSince is { } since && !(task.HasFailed && task.EndedAt - since < StableFor);
+        public bool HasWorked => task.InServiceSince is { } since && !(task.HasFailed && task.EndedAt - since < MinStableTime);
 
         /// <summary>
         /// Whether the task failed by itself or by its health check, and not because its node was lost.

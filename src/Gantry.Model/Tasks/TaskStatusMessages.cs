@@ -6,7 +6,7 @@ public static class TaskStatusMessages
     /// <summary>The message of a new task until the scheduler has handled it, and while it waits for its back-off.</summary>
     public const string NoNodeYet = "Waiting for a node.";
 
-    private const int LongestOutput = 200;
+    private const int MaxOutputLength = 200;
 
     extension(ObservedTaskStatus observed)
     {
@@ -46,7 +46,7 @@ public static class TaskStatusMessages
                 var words = string.Join(' ', (observed.HealthOutput ?? "").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
                 if (words.Length == 0)
                     return null;
-                var from = Math.Max(0, words.Length - LongestOutput);
+                var from = Math.Max(0, words.Length - MaxOutputLength);
                 if (from > 0 && char.IsLowSurrogate(words[from]))
                     from++;
                 return (from > 0 ? "…" : "") + words[from..].TrimEnd('.');

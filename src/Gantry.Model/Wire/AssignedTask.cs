@@ -61,7 +61,7 @@ public sealed record AssignedTask(
     public bool NeedsExclusiveStorage { get; init; }
 
     /// <summary>12 letters of the id: enough to be unique on a node, and short enough to read.</summary>
-    private const int IdLettersInNames = 12;
+    private const int ShortIdLength = 12;
 
     /// <summary>
     /// The container's name on the engine. It is always the same for a task, so that a second container cannot be
@@ -90,6 +90,6 @@ public sealed record AssignedTask(
     };
 
     public static string FormatContainerName(string stack, string service, int slot, TaskId id) => slot > 0
-        ? $"{stack}-{service}.{slot}.{id.ToString()[..IdLettersInNames]}"
-        : $"{stack}-{service}.{id.ToString()[..IdLettersInNames]}";
+        ? $"{stack}-{service}.{slot}.{id.ToString()[..ShortIdLength]}"
+        : $"{stack}-{service}.{id.ToString()[..ShortIdLength]}";
 }

@@ -10,7 +10,7 @@ namespace Gantry.Model.Wire;
 /// </summary>
 public sealed class CachedServiceListConverter : JsonConverter<IReadOnlyList<ServiceNetworkEndpoints>>
 {
-    private static readonly ConditionalWeakTable<ServiceNetworkEndpoints, byte[]> Written = [];
+    private static readonly ConditionalWeakTable<ServiceNetworkEndpoints, byte[]> Cache = [];
 
     public override IReadOnlyList<ServiceNetworkEndpoints>? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         JsonSerializer.Deserialize(ref reader, JsonWithoutDefaults.GetTypeInfo<IReadOnlyList<ServiceNetworkEndpoints>>());
@@ -19,7 +19,7 @@ public sealed class CachedServiceListConverter : JsonConverter<IReadOnlyList<Ser
     {
         writer.WriteStartArray();
         foreach (var service in value)
-            writer.WriteRawValue(Written.GetValue(service, JsonWithoutDefaults.WriteBytes), skipInputValidation: true);
+            writer.WriteRawValue(Cache.GetValue(service, JsonWithoutDefaults.WriteBytes), skipInputValidation: true);
         writer.WriteEndArray();
     }
 }

@@ -5,7 +5,7 @@ namespace Gantry.Model.Wire;
 /// <summary>Sends single messages on a stream, one line of JSON each, before or after raw data.</summary>
 public static class JsonLineStreamExtensions
 {
-    private const int LongestLine = 1 << 20;
+    private const int MaxLineLength = 1 << 20;
 
     extension(Stream stream)
     {
@@ -24,8 +24,8 @@ public static class JsonLineStreamExtensions
             while (await stream.ReadAsync(next, ct) == 1 && next[0] != '\n')
             {
                 line.Add(next[0]);
-                if (line.Count > LongestLine)
-                    throw new WorkerConnectionException($"Received a message larger than {LongestLine >> 20} MiB.");
+                if (line.Count > MaxLineLength)
+                    throw new WorkerConnectionException($"Received a message larger than {MaxLineLength >> 20} MiB.");
             }
 
             try

@@ -11,8 +11,8 @@ namespace Gantry.Model.Wire;
 /// </summary>
 public sealed class ReplicaAddressesConverter : JsonConverter<IReadOnlyList<ReplicaAddress>>
 {
-    private const char Next = ' ';
-    private const char Is = '=';
+    private const char EntrySeparator = ' ';
+    private const char ValueSeparator = '=';
 
     /// <exception cref="JsonException">The text is not a valid list of replicas.</exception>
     public override IReadOnlyList<ReplicaAddress> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
@@ -21,10 +21,10 @@ public sealed class ReplicaAddressesConverter : JsonConverter<IReadOnlyList<Repl
         if (text.Length == 0)
             return [];
         var replicas = new List<ReplicaAddress>();
-        foreach (var part in text.AsSpan().Split(Next))
+        foreach (var part in text.AsSpan().Split(EntrySeparator))
         {
             var replica = text.AsSpan(part);
-            var middle = replica.LastIndexOf(Is);
+            var middle = replica.LastIndexOf(ValueSeparator);
             if (middle <= 0)
                 throw new JsonException($"'{replica}' is not a valid replica: expected SLOT=ADDRESS.");
             replicas.Add(new ReplicaAddress(replica[..middle].ToString(), replica[(middle + 1)..].ToString()));
@@ -37,7 +37,7 @@ public sealed class ReplicaAddressesConverter : JsonConverter<IReadOnlyList<Repl
     {
         var text = new StringBuilder();
         foreach (var replica in value)
-            text.Append(text.Length > 0 ? $"{Next}" : "").Append(replica.Slot).Append(Is).Append(replica.Address);
+            text.Append(text.Length > 0 ? $"{EntrySeparator}" : "").Append(replica.Slot).Append(ValueSeparator).Append(replica.Address);
         writer.WriteStringValue(text.ToString());
     }
 }

@@ -23,8 +23,8 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     /// <summary>Slow pages render less often, which leaves time to process updates and user input.</summary>
     private const int TimesRendering = 4;
     private static readonly TimeSpan ShortInterruption = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan AgesEvery = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AgeRefreshInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _ending = new();
     private readonly Dictionary<object, string> _refusals = [];
@@ -185,7 +185,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             if (isOpen)
                 (_open, _lastOpen, _wasLost) = (_open - 1, time.GetTimestamp(), _wasLost || _open == 1);
             _ = AnnounceAsync();
-            await Task.Delay(RetryAfter, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryDelay, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         if (_refusals.Remove(list))
@@ -197,7 +197,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     {
         while (!ct.IsCancellationRequested)
         {
-            await Task.Delay(AgesEvery, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(AgeRefreshInterval, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Ticked?.Invoke();
         }
     }
@@ -234,7 +234,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         {
             NeedsLogin = refused.NeedsLogin;
             if (!NeedsLogin)
-                await Task.Delay(RetryAfter, time);
+                await Task.Delay(RetryDelay, time);
         }
     }
 }

@@ -4,7 +4,7 @@ namespace Gantry.Web.Client;
 public sealed class LiveList<T>(WatchableApiList<T> resource)
     where T : class
 {
-    private const int MostGrown = 1_000;
+    private const int MaxGrownItems = 1_000;
 
     private Dictionary<string, T> _items = [];
 
@@ -28,7 +28,7 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
         else if (change.Change is { Item: { } item })
         {
             _items[resource.IdOf(item)] = item;
-            if (resource.TimeOf is { } timeOf && _items.Count > MostGrown)
+            if (resource.TimeOf is { } timeOf && _items.Count > MaxGrownItems)
                 TrimToNewest(timeOf);
         }
         else if (change.Change is { } removed)
@@ -42,7 +42,7 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
 
     private void TrimToNewest(Func<T, DateTimeOffset> timeOf)
     {
-        foreach (var old in _items.OrderByDescending(i => timeOf(i.Value)).Skip(MostGrown / 2).ToList())
+        foreach (var old in _items.OrderByDescending(i => timeOf(i.Value)).Skip(MaxGrownItems / 2).ToList())
             _items.Remove(old.Key);
     }
 }

@@ -10,7 +10,7 @@ namespace Gantry.Web.Client;
 public sealed class TimeSlicer(TimeProvider time)
 {
     /// <summary>Reading the clock costs as much as the work for one item.</summary>
-    private const int ItemsPerLook = 100;
+    private const int ItemsPerClockCheck = 100;
 
     /// <summary>As much as the serializer reads at a time.</summary>
     private const int ShortJson = 16 << 10;
@@ -29,7 +29,7 @@ public sealed class TimeSlicer(TimeProvider time)
     {
         for (var i = 0; i < items.Count; i++)
         {
-            if (i > 0 && i % ItemsPerLook == 0)
+            if (i > 0 && i % ItemsPerClockCheck == 0)
                 await PauseIfDueAsync();
             work(items[i]);
         }

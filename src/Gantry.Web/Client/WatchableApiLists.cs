@@ -7,7 +7,7 @@ namespace Gantry.Web.Client;
 /// <summary>The lists that pages show.</summary>
 public static class WatchableApiLists
 {
-    public const int FirstEvents = 200;
+    public const int InitialEventCount = 200;
 
     public static WatchableApiList<StackItem> Stacks { get; } = new("v1/stacks", s => s.Name, () => ApiJsonContext.Default.ListResponseStackItem, () => ApiJsonContext.Default.WatchEventStackItem);
 
@@ -57,8 +57,8 @@ public static class WatchableApiLists
     public static WatchableApiList<DrainBlockingTask> ListDrainBlockers(string node) =>
         new($"v1/nodes/{node}/leaving", t => $"{t.Id}", () => ApiJsonContext.Default.ListResponseDrainBlockingTask, () => ApiJsonContext.Default.WatchEventDrainBlockingTask);
 
-    /// <summary>The newest <see cref="FirstEvents"/>, and all that follow.</summary>
+    /// <summary>The newest <see cref="InitialEventCount"/>, and all that follow.</summary>
     /// <param name="stack">Null: of the whole cluster.</param>
     public static WatchableApiList<EventItem> ListEvents(string? stack) =>
-        new($"v1/events?limit={FirstEvents}{(stack is null ? "" : $"&stack={stack}")}", e => $"{e.Revision} {e.Event.At:O} {e.Event.Message}", () => ApiJsonContext.Default.ListResponseEventItem, () => ApiJsonContext.Default.WatchEventEventItem) { TimeOf = e => e.Event.At };
+        new($"v1/events?limit={InitialEventCount}{(stack is null ? "" : $"&stack={stack}")}", e => $"{e.Revision} {e.Event.At:O} {e.Event.Message}", () => ApiJsonContext.Default.ListResponseEventItem, () => ApiJsonContext.Default.WatchEventEventItem) { TimeOf = e => e.Event.At };
 }

@@ -6,11 +6,11 @@ namespace Gantry.Web.Parts;
 public static partial class LogLineSeverityParser
 {
     /// <summary>The level is near the beginning: later, the same word is part of a sentence.</summary>
-    private const int Beginning = 80;
+    private const int MaxPrefixLength = 80;
 
     public static LogLineSeverity Parse(string line)
     {
-        var match = WordRegex().Match(line, 0, Math.Min(line.Length, Beginning));
+        var match = WordRegex().Match(line, 0, Math.Min(line.Length, MaxPrefixLength));
         return !match.Success ? LogLineSeverity.None : char.ToLowerInvariant(match.Value[0]) switch
         {
             'w' => LogLineSeverity.Warning,

@@ -15,7 +15,7 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
     where T : class
 {
     /// <summary>Shorter lists are sorted anew each time: what a column shows may come from elsewhere than the item.</summary>
-    private const int Many = 100;
+    private const int BulkThreshold = 100;
 
     private readonly Dictionary<T, TableRow<T>> _byItem = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<IComparable, TableRow<T>> _byKey = [];
@@ -28,7 +28,7 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
     /// <returns>Completes immediately for up to 100 items. Await it before the next call.</returns>
     public async Task<List<TableRow<T>>> ArrangeAsync(IReadOnlyCollection<T> items, TableSortOrder<T>? order, string query, TimeSlicer slicer)
     {
-        var keepsPlaces = order == _order && items.Count > Many;
+        var keepsPlaces = order == _order && items.Count > BulkThreshold;
         var unplaced = new List<TableRow<T>>();
         T[] present = [.. items];
         (_order, _round) = (order, _round + 1);

@@ -12,8 +12,8 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
     private const int Authoritative = 0x04;
 
     // A user may be waiting for a newly created name to resolve.
-    private static readonly TimeSpan LongestWithoutAnswer = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxNegativeTtl = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxTtl = TimeSpan.FromHours(1);
 
     /// <summary>The approximate size in memory.</summary>
     public int Bytes => Message.Length + (Ttls.Count * sizeof(long)) + 300;
@@ -39,7 +39,7 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
         var seconds = ttls.Count == 0 ? 0 : ttls.Min(t => t.Seconds);
         if (seconds == 0 || (answers == 0 && !hasAuthority))
             return null;
-        var longest = answers == 0 ? LongestWithoutAnswer : Longest;
+        var longest = answers == 0 ? MaxNegativeTtl : MaxTtl;
         return new CachedReply(reply, ttls, now, TimeSpan.FromSeconds(Math.Min(seconds, longest.TotalSeconds)));
     }
 

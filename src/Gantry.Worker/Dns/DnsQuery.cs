@@ -13,7 +13,7 @@ internal readonly record struct DnsQuery(
     bool HasEdns, byte EdnsVersion, bool DnssecOk, int PayloadBytes)
 {
     public const int HeaderBytes = 12;
-    public const int SmallestPayload = 512;
+    public const int MinPayload = 512;
     public const ushort InternetClass = 1;
 
     private const ushort ReplyFlag = 0x8000;
@@ -31,7 +31,7 @@ internal readonly record struct DnsQuery(
             return QueryParseResult.NotAQuery;
 
         var flags = ReadUInt16(packet, 2);
-        query = new DnsQuery(ReadUInt16(packet, 0), flags, "", 0, 0, HeaderBytes, false, 0, false, SmallestPayload);
+        query = new DnsQuery(ReadUInt16(packet, 0), flags, "", 0, 0, HeaderBytes, false, 0, false, MinPayload);
         if ((flags & ReplyFlag) != 0)
             return QueryParseResult.NotAQuery;
         if ((flags & OperationMask) != 0)
@@ -111,7 +111,7 @@ internal readonly record struct DnsQuery(
                 query = query with
                 {
                     HasEdns = true,
-                    PayloadBytes = Math.Max(SmallestPayload, (int)ReadUInt16(packet, at + 2)),
+                    PayloadBytes = Math.Max(MinPayload, (int)ReadUInt16(packet, at + 2)),
                     EdnsVersion = packet[at + 5],
                     DnssecOk = (packet[at + 6] & 0x80) != 0,
                 };

@@ -9,7 +9,7 @@ internal sealed class DnsQueryHandler(
     Func<NameTable> names, UpstreamReplyCache upstreams, UpstreamQueryRateLimiter rates, StartingDnsClients starting, DnsCounters counters, uint seed)
 {
     // Unknown clients share one rate limit, because their addresses may be forged.
-    private static readonly IPAddress Strangers = IPAddress.None;
+    private static readonly IPAddress UnknownClients = IPAddress.None;
 
     private uint _answers = seed;
 
@@ -38,7 +38,7 @@ internal sealed class DnsQueryHandler(
 
         // Answering from memory costs little more than rate-limiting the query.
         var isLimited = view is null || decision is DnsDecision.Forward;
-        if (isLimited && !rates.TryTake(view is null ? Strangers : client))
+        if (isLimited && !rates.TryTake(view is null ? UnknownClients : client))
         {
             counters.CountDropped();
             return false;

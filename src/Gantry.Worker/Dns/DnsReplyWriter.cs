@@ -9,7 +9,7 @@ internal static class DnsReplyWriter
     /// Maximum size of a UDP reply. Containers are reached over a bridge of this host, so the usual 1,232 for paths
     /// over the internet would only cause needless retries over TCP.
     /// </summary>
-    public const int LargestUdpPayload = 4096;
+    public const int MaxUdpPayload = 4096;
 
     private const ushort Reply = 0x8000;
     private const ushort Operation = 0x7800;
@@ -23,7 +23,7 @@ internal static class DnsReplyWriter
 
     /// <summary>The largest reply that this client accepts.</summary>
     public static int GetSizeLimit(in DnsQuery query, bool overTcp) =>
-        overTcp ? ushort.MaxValue : Math.Min(query.PayloadBytes, LargestUdpPayload);
+        overTcp ? ushort.MaxValue : Math.Min(query.PayloadBytes, MaxUdpPayload);
 
     /// <param name="packet">The query's bytes; its question is copied unchanged, including letter case.</param>
     /// <param name="first">Index of the address to put first, modulo their number.</param>
@@ -42,7 +42,7 @@ internal static class DnsReplyWriter
         WriteHeader(buffer, (ushort)flags, query.QuestionEnd, records.Answers, records.Authorities, records.Additional + (query.HasEdns ? 1 : 0));
         var at = records.End;
         if (query.HasEdns)
-            WriteOpt(buffer, ref at, LargestUdpPayload, (byte)((byte)code >> 4), query.DnssecOk);
+            WriteOpt(buffer, ref at, MaxUdpPayload, (byte)((byte)code >> 4), query.DnssecOk);
         return at;
     }
 
@@ -80,7 +80,7 @@ internal static class DnsReplyWriter
             at = query.QuestionEnd;
             WriteHeader(buffer, (ushort)(BinaryPrimitives.ReadUInt16BigEndian(upstream[2..]) | Truncated), at, 0, 0, query.HasEdns ? 1 : 0);
             if (query.HasEdns)
-                WriteOpt(buffer, ref at, LargestUdpPayload, extendedCode: 0, query.DnssecOk);
+                WriteOpt(buffer, ref at, MaxUdpPayload, extendedCode: 0, query.DnssecOk);
         }
 
         BinaryPrimitives.WriteUInt16BigEndian(buffer, query.Id);

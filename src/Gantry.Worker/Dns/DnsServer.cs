@@ -21,7 +21,7 @@ namespace Gantry.Worker.Dns;
 internal sealed partial class DnsServer : BackgroundService
 {
     // The server that we replace may still hold the port for a moment. "Bound again within a second."
-    private static readonly TimeSpan RetryPeriod = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly DnsSettings _settings;
     private readonly TimeProvider _time;
@@ -92,7 +92,7 @@ internal sealed partial class DnsServer : BackgroundService
             while (true)
             {
                 await MatchListenersAsync(stoppingToken);
-                await Task.WhenAny(change, Task.Delay(RetryPeriod, _time, stoppingToken));
+                await Task.WhenAny(change, Task.Delay(RetryInterval, _time, stoppingToken));
                 stoppingToken.ThrowIfCancellationRequested();
                 if (change.IsCompleted)
                     change = _changes.Reader.ReadAsync(stoppingToken).AsTask();

@@ -13,7 +13,7 @@ internal sealed class DnsSocket : IDisposable
     private const int TcpBacklog = 64;
 
     // A port that is free for UDP may be in use for TCP.
-    private const int MostAttempts = 20;
+    private const int MaxAttempts = 20;
 
     private DnsSocket(Socket udp, Socket tcp)
     {
@@ -34,7 +34,7 @@ internal sealed class DnsSocket : IDisposable
             {
                 return BindOnce(endpoint);
             }
-            catch (SocketException taken) when (endpoint.Port == 0 && taken.SocketErrorCode == SocketError.AddressAlreadyInUse && attempt < MostAttempts)
+            catch (SocketException taken) when (endpoint.Port == 0 && taken.SocketErrorCode == SocketError.AddressAlreadyInUse && attempt < MaxAttempts)
             {
                 // Try another port.
             }

@@ -7,8 +7,8 @@ internal sealed class PendingUpstreamQueries
 {
     // If an upstream is down, a query waits for seconds. A thousand of them cost a few megabytes and a thousand
     // sockets; one client may have a tenth.
-    private const int InAll = 1_000;
-    private const int PerClient = 100;
+    private const int MaxTotal = 1_000;
+    private const int MaxPerClient = 100;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, int> _perClient = [];
@@ -22,7 +22,7 @@ internal sealed class PendingUpstreamQueries
         lock (_lock)
         {
             var ofClient = _perClient.GetValueOrDefault(client);
-            if (_running.Count >= InAll || ofClient >= PerClient)
+            if (_running.Count >= MaxTotal || ofClient >= MaxPerClient)
                 return false;
             _perClient[client] = ofClient + 1;
 

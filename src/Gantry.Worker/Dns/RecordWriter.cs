@@ -16,7 +16,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
     private const ushort PointerToQuestion = PointerBits | DnsQuery.HeaderBytes;
 
     // A pointer has 14 bits (RFC 1035 4.1.4).
-    private const int FarthestPointer = 0x3FFF;
+    private const int MaxPointerOffset = 0x3FFF;
 
     private const int TypeAndClassBytes = 4;
     private const int HeadBytes = 12;
@@ -123,7 +123,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
             var (_, host, address) = services[RotateIndex(i, services.Count, first)];
             var name = answers + HeadBytes + PriorityWeightPortBytes;
             answers += GetSrvRecordLength(host);
-            if (name > FarthestPointer || End + HeadBytes + GetAddressLength(address) > _room.Length)
+            if (name > MaxPointerOffset || End + HeadBytes + GetAddressLength(address) > _room.Length)
                 break;
             if (written.Add(host))
                 WriteAddress(address, (ushort)(PointerBits | name));

@@ -7,8 +7,8 @@ namespace Gantry.Worker.Dns;
 /// <summary>Accepts connections on one TCP socket until cancelled, and answers the queries of each connection in turn.</summary>
 internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, DnsCounters counters, TimeProvider time)
 {
-    private const int Connections = 128;
-    private const int ConnectionsPerClient = 16;
+    private const int MaxConnections = 128;
+    private const int MaxConnectionsPerClient = 16;
 
     // TCP is only for the rare reply that did not fit into UDP; a client that is silent this long is done (RFC 7766 6.2.3).
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
@@ -40,7 +40,7 @@ internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, 
             counters.CountRefused();
             connection.Dispose();
         }
-        else if (_open.Count >= Connections || ofClient >= ConnectionsPerClient)
+        else if (_open.Count >= MaxConnections || ofClient >= MaxConnectionsPerClient)
         {
             counters.CountDropped();
             connection.Dispose();

@@ -13,7 +13,7 @@ internal sealed unsafe partial class UdpBatch : IDisposable
     public const int Size = 16;
 
     // Longer queries are cut, and then malformed: the usual ones have under 100 bytes.
-    private const int PacketBytes = DnsReplyWriter.LargestUdpPayload;
+    private const int PacketBytes = DnsReplyWriter.MaxUdpPayload;
     private const int AddressBytes = 16;
     private const int SlotBytes = (2 * PacketBytes) + AddressBytes;
 

@@ -54,7 +54,7 @@ internal sealed class UdpQueryListener(Socket socket, DnsQueryHandler resolver, 
         {
             try
             {
-                var reply = new byte[DnsReplyWriter.LargestUdpPayload];
+                var reply = new byte[DnsReplyWriter.MaxUdpPayload];
                 if (await resolver.ForwardAsync(packet, query, client.Address, overTcp: false, reply, ct) is > 0 and var length)
                     Send(reply.AsSpan(0, length), client);
             }

@@ -11,8 +11,8 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
 {
     // The engine's resolver inside the container waits 4 s (libnetwork's extIOTimeout) and the C library 5 s: three
     // tries of this length leave time to reply with an error, which is better than no reply.
-    private const int Tries = 3;
-    private static readonly TimeSpan TryTimeout = TimeSpan.FromSeconds(1.2);
+    private const int MaxAttempts = 3;
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(1.2);
 
     // Fits every path on the internet without fragmentation (DNS flag day 2020).
     private const int PayloadBytes = 1232;
@@ -32,7 +32,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
         var hasOwn = own.Count > 0;
         var all = SelectServers(own);
         byte[]? failure = null;
-        for (var i = 0; i < Tries && all.Count > 0; i++)
+        for (var i = 0; i < MaxAttempts && all.Count > 0; i++)
         {
             var index = ((hasOwn ? 0 : Volatile.Read(ref _preferred)) + i) % all.Count;
             var reply = await TryQueryAsync(all[index], packet, query, ct);
@@ -56,7 +56,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
     private async Task<byte[]?> TryQueryAsync(
         IPEndPoint server, ReadOnlyMemory<byte> packet, DnsQuery query, CancellationToken ct)
     {
-        using var timeout = new CancellationTokenSource(TryTimeout, time);
+        using var timeout = new CancellationTokenSource(AttemptTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         byte[]? reply = null;
         try
@@ -86,7 +86,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
         using var socket = new Socket(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         await socket.ConnectAsync(server, ct);
         await socket.SendAsync(question, SocketFlags.None, ct);
-        var buffer = new byte[DnsReplyWriter.LargestUdpPayload];
+        var buffer = new byte[DnsReplyWriter.MaxUdpPayload];
         while (true)
         {
             var length = await socket.ReceiveAsync(buffer, SocketFlags.None, ct);

@@ -8,11 +8,11 @@ namespace Gantry.Worker.Dns;
 /// </summary>
 internal sealed class UpstreamQueryRateLimiter(TimeProvider time)
 {
-    public const int PerSecond = 1_000;
+    public const int QueriesPerSecond = 1_000;
     public const int Burst = 2_000;
 
     // A full bucket is the same as none, so it can be removed. Finding them means a walk over all clients, so not at every query.
-    private static readonly TimeSpan ForgetPeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan EvictionInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, Bucket> _buckets = [];
@@ -34,7 +34,7 @@ internal sealed class UpstreamQueryRateLimiter(TimeProvider time)
         {
             var bucket = _buckets.TryGetValue(client, out var known) ? Refill(known, now) : new Bucket(Burst, now);
             var isAllowed = bucket.Tokens >= 1;
-            if (time.GetElapsedTime(_lastForgotten, now) >= ForgetPeriod)
+            if (time.GetElapsedTime(_lastForgotten, now) >= EvictionInterval)
                 ForgetIdle(now);
             _buckets[client] = isAllowed ? bucket with { Tokens = bucket.Tokens - 1 } : bucket;
             return isAllowed;
@@ -43,7 +43,7 @@ internal sealed class UpstreamQueryRateLimiter(TimeProvider time)
 
     private Bucket Refill(Bucket bucket, long now)
     {
-        var gained = time.GetElapsedTime(bucket.At, now).TotalSeconds * PerSecond;
+        var gained = time.GetElapsedTime(bucket.At, now).TotalSeconds * QueriesPerSecond;
         return new Bucket(Math.Min(Burst, bucket.Tokens + gained), now);
     }
 

@@ -6,7 +6,7 @@ namespace Gantry.Worker.Dns;
 internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeProvider time)
 {
     /// <summary>The maximum cache size in bytes: roughly ten thousand typical replies.</summary>
-    public const int MostBytes = 4 << 20;
+    public const int MaxBytes = 4 << 20;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<UpstreamReplyCacheKey, TaskCompletionSource<UpstreamQueryResult>> _asked = [];
@@ -105,7 +105,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
 
     private void Store(UpstreamReplyCacheKey question, CachedReply reply)
     {
-        if (_youngBytes + reply.Bytes > MostBytes / 2)
+        if (_youngBytes + reply.Bytes > MaxBytes / 2)
             (_old, _young, _youngBytes) = (_young, [], 0);
         _youngBytes += reply.Bytes - (_young.GetValueOrDefault(question)?.Bytes ?? 0);
         _young[question] = reply;

@@ -9,7 +9,7 @@ namespace Gantry.Worker.Docker;
 internal static class EngineExceptionMapper
 {
     // An error is a sentence. Anything longer is not from the engine, and would only fill the log.
-    private const int LongestReason = 8 * 1024;
+    private const int MaxReasonLength = 8 * 1024;
 
     /// <returns>Null for exceptions that are not about the engine: bugs and cancellation.</returns>
     public static EngineException? Translate(Exception exception, EngineCallDescription call, EngineAddress engine) => exception switch
@@ -25,7 +25,7 @@ internal static class EngineExceptionMapper
     /// <summary>Reads the error from the engine's response.</summary>
     public static async Task<EngineException> ReadAsync(HttpResponseMessage response, EngineCallDescription call, CancellationToken ct)
     {
-        var body = new byte[LongestReason];
+        var body = new byte[MaxReasonLength];
         await using var stream = await response.Content.ReadAsStreamAsync(ct);
         var count = await stream.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, ct);
         return EngineException.CreateRefused(response.StatusCode, call, ReadReason(body.AsSpan(0, count), response.StatusCode));

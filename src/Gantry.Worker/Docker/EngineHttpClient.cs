@@ -14,9 +14,9 @@ namespace Gantry.Worker.Docker;
 internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, EngineTimeouts deadlines) : IDisposable
 {
     // Calls take milliseconds and the engine has its own locks, so more concurrent calls would only queue inside it.
-    private const int CallsAtOnce = 32;
+    private const int MaxConcurrentCalls = 32;
 
-    private readonly HttpMessageInvoker _calls = new(CreateHandler(engine, CallsAtOnce));
+    private readonly HttpMessageInvoker _calls = new(CreateHandler(engine, MaxConcurrentCalls));
 
     // Logs, events, waits and stops hold a connection as long as they last. In a shared pool they could use up all
     // connections and block every call, including the ping. So they have a pool of their own, without a limit.

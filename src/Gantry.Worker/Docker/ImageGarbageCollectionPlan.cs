@@ -9,7 +9,7 @@ namespace Gantry.Worker.Docker;
 /// <param name="ToRemove">Least recently used first.</param>
 internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IReadOnlyList<string> Used, IReadOnlyList<ImageSummary> ToRemove)
 {
-    private static readonly TimeSpan UnusedFor = TimeSpan.FromHours(24);
+    private static readonly TimeSpan MinUnusedAge = TimeSpan.FromHours(24);
 
     // Shown in lists for an image that has lost its names.
     private static readonly string[] NoNames = ["<none>:<none>", "<none>@<none>"];
@@ -31,7 +31,7 @@ internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IR
         var ours = pulled.Where(p => present.ContainsKey(p.Id)).ToList();
         var used = ours.Where(p => inContainers.Contains(p.Id) || IsRetained(present[p.Id], kept)).ToList();
         var toRemove = ours.Except(used)
-            .Where(p => isDiskFull || now - p.LastUsed >= UnusedFor)
+            .Where(p => isDiskFull || now - p.LastUsed >= MinUnusedAge)
             .Where(p => GetNames(present[p.Id]).All(p.References.Contains))
             .OrderBy(p => p.LastUsed)
             .ThenBy(p => p.Id, StringComparer.Ordinal);

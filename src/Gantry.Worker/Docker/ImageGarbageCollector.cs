@@ -18,7 +18,7 @@ internal sealed partial class ImageGarbageCollector(
     private const double FullShare = 0.85;
 
     // An image unused for a day can wait another minute, and disks do not fill up faster than that.
-    private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private volatile IReadOnlyList<string>? _keep;
     private string? _engineFolder;
@@ -71,7 +71,7 @@ internal sealed partial class ImageGarbageCollector(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Period, time);
+        using var timer = new PeriodicTimer(Interval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             try

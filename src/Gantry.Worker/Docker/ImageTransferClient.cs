@@ -12,7 +12,7 @@ namespace Gantry.Worker.Docker;
 internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken, Task<Stream>> open, string folder, TimeProvider time)
 {
     /// <summary>Without any data for this long, the transfer is given up and continued from another node.</summary>
-    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
     // Layers never change, and asking for all images takes an engine call each.
     private readonly ConcurrentDictionary<string, IReadOnlyList<string>> _layers = new();
@@ -113,7 +113,7 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
     private async Task<string> LoadAsync(Stream stream, ImageOffer offer, string? name, Action<string> progress, CancellationToken ct)
     {
         await stream.WriteMessageAsync(new ImageOfferResponse(await CountKnownLayersAsync(offer.Layers, ct)), ct);
-        var archive = new IncomingImageArchive(new ChunkedStreamReader(stream), name ?? offer.Id, offer.Bytes, Silence, progress, time);
+        var archive = new IncomingImageArchive(new ChunkedStreamReader(stream), name ?? offer.Id, offer.Bytes, IdleTimeout, progress, time);
         try
         {
             return (await engine.Images.InspectAsync(await engine.Images.LoadAsync(archive, ct), ct)).Id;

@@ -11,7 +11,7 @@ namespace Gantry.Worker.Docker;
 internal sealed class LogLineAssembler(bool tty)
 {
     /// <summary>In bytes. A container that never ends its line must not fill the worker's memory.</summary>
-    private const int LongestLine = 1 << 20;
+    private const int MaxLineLength = 1 << 20;
 
     private const byte LineFeed = (byte)'\n';
 
@@ -64,7 +64,7 @@ internal sealed class LogLineAssembler(bool tty)
 
     private void AppendPending(ReadOnlySpan<byte> text)
     {
-        var kept = Math.Min(text.Length, LongestLine - _pending.WrittenCount);
+        var kept = Math.Min(text.Length, MaxLineLength - _pending.WrittenCount);
         _pending.Write(text[..kept]);
         _dropped += text.Length - kept;
     }

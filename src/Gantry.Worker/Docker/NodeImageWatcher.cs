@@ -11,7 +11,7 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Events come in groups: a build with several tags, a clean-up.</summary>
-    private static readonly TimeSpan Settling = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan DebounceDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly ChangeSignal _changed = new();
     private volatile IReadOnlyList<NodeImage>? _images;
@@ -50,7 +50,7 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
             if (!await next)
                 return;
             next = events.MoveNextAsync().AsTask();
-            await Task.Delay(Settling, time, ct);
+            await Task.Delay(DebounceDelay, time, ct);
             while (next.IsCompletedSuccessfully && await next)
                 next = events.MoveNextAsync().AsTask();
         }

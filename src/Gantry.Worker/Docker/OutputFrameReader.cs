@@ -14,11 +14,11 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
 {
     private const int HeaderLength = 8;
     private const int RawPieceLength = 16 * 1024;
-    private const byte EngineComplaint = 3;
+    private const byte EngineErrorStream = 3;
 
     // The engine splits at 16 KiB. A much longer length means that the stream has no frames, and trusting it would
     // allocate up to 4 GiB.
-    private const int LongestFrame = 4 * 1024 * 1024;
+    private const int MaxFrameLength = 4 * 1024 * 1024;
 
     public IAsyncEnumerable<OutputFrame> ReadAsync(bool tty, CancellationToken ct) =>
         tty ? ReadRawAsync(ct) : ReadFramesAsync(ct);
@@ -29,7 +29,7 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
         while (await ReadHeaderAsync(header, ct))
         {
             var bytes = await ReadBodyAsync(header, ct);
-            if (header[0] == EngineComplaint)
+            if (header[0] == EngineErrorStream)
                 throw broken($"Docker closed the stream: {Encoding.UTF8.GetString(bytes).Trim()}");
             yield return new OutputFrame((OutputStreamType)header[0], bytes);
         }
@@ -56,7 +56,7 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
     private async Task<byte[]> ReadBodyAsync(byte[] header, CancellationToken ct)
     {
         var length = BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4));
-        if (header[0] is < 1 or > EngineComplaint || length > LongestFrame)
+        if (header[0] is < 1 or > EngineErrorStream || length > MaxFrameLength)
             throw broken($"the output is not in Docker's stream format (it starts with {Convert.ToHexString(header)})");
 
         var bytes = new byte[length];

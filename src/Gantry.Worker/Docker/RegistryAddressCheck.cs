@@ -15,7 +15,7 @@ internal static class RegistryAddressCheck
     private const string HostsFile = "/etc/hosts";
 
     /// <summary>As long as the resolver gives one server. A node that reaches registries by a proxy may have none that answers.</summary>
-    private static readonly TimeSpan LongestLookup = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 
     /// <exception cref="EngineException">The registry of the image must not be asked.</exception>
     public static async Task RunAsync(EngineCallDescription call, string image, CancellationToken ct)
@@ -36,7 +36,7 @@ internal static class RegistryAddressCheck
         try
         {
             // For the machine's own name, .NET adds the addresses of all interfaces; each has one in fe80::/10, which the engine cannot reach by a name.
-            var addresses = await System.Net.Dns.GetHostAddressesAsync(name, ct).WaitAsync(LongestLookup, ct);
+            var addresses = await System.Net.Dns.GetHostAddressesAsync(name, ct).WaitAsync(LookupTimeout, ct);
             return [.. addresses.Where(a => !a.IsIPv6LinkLocal).Select(a => a.IsIPv4MappedToIPv6 ? a.MapToIPv4() : a)];
         }
         catch (Exception unknown) when (unknown is SocketException or ArgumentException or TimeoutException)

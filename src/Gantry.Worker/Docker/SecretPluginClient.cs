@@ -11,7 +11,7 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
     private const string Capability = "docker.secretprovider/1.0";
 
     // A value of 500 KB in Base64, and room to spare.
-    private const int MostResponseBytes = 1024 * 1024;
+    private const int MaxResponseBytes = 1024 * 1024;
 
     /// <inheritdoc cref="IEngine.GetSecretAsync"/>
     public async Task<byte[]> GetAsync(string plugin, SecretProviderRequest request, CancellationToken ct)
@@ -20,7 +20,7 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
         using var client = new HttpClient(EngineHttpClient.CreateHandler(new EngineAddress(await FindSocketAsync(plugin, call, ct)), connections: 1))
         {
             Timeout = engine.Deadlines.Call,
-            MaxResponseContentBufferSize = MostResponseBytes,
+            MaxResponseContentBufferSize = MaxResponseBytes,
         };
         try
         {

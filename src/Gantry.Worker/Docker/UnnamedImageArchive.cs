@@ -16,7 +16,7 @@ namespace Gantry.Worker.Docker;
 internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDescription call) : HttpContent
 {
     private const int BlockBytes = 512;
-    private const int LongestIndex = 1 << 20;
+    private const int MaxIndexLength = 1 << 20;
 
     private static readonly string[] KeptMembers = ["Config", "Layers", "schemaVersion", "manifests", "mediaType", "digest", "size", "platform", "annotations"];
     private static readonly string[] NameAnnotations = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
@@ -53,7 +53,7 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
             await to.WriteAsync(BuildHeader(entry, 0), ct);
         if (entry.EntryType is not (TarEntryType.RegularFile or TarEntryType.V7RegularFile) || entry.DataStream is not { } content)
             return;
-        if (entry.Name is "manifest.json" or "index.json" && entry.Length <= LongestIndex)
+        if (entry.Name is "manifest.json" or "index.json" && entry.Length <= MaxIndexLength)
             content = new MemoryStream(Encoding.UTF8.GetBytes(WithoutNames(await JsonNode.ParseAsync(content, cancellationToken: ct)).ToJsonString()));
         else if (!ContentPathRegex().IsMatch(entry.Name))
             return;

@@ -8,7 +8,7 @@ namespace Gantry.Worker.Ingress;
 /// <summary>Talks to the ingress of this node over its socket.</summary>
 internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler
     {
@@ -31,7 +31,7 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
     })
     {
         BaseAddress = new Uri("http://ingress/"),
-        Timeout = Patience,
+        Timeout = RequestTimeout,
     };
 
     /// <returns>Null if no process answers.</returns>

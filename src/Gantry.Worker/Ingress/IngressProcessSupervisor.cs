@@ -18,13 +18,13 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>While it starts.</summary>
-    private static readonly TimeSpan RetryPeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>An ingress that takes no configuration for so long is broken, and must not hold up every update in the cluster.</summary>
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
     private static readonly string Program = IngressStatus.GetProgramIdentity(Environment.ProcessPath ?? "");
 
@@ -68,7 +68,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     public long GetAppliedVersion(long version)
     {
         lock (_lock)
-            return _pending is var (first, since) && time.GetElapsedTime(since) < LongestDelay ? Math.Min(version, first - 1) : version;
+            return _pending is var (first, since) && time.GetElapsedTime(since) < MaxDelay ? Math.Min(version, first - 1) : version;
     }
 
     /// <summary>Queries the ingress process for its current backends.</summary>
@@ -93,7 +93,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
             var isDone = wanted is null || await IsAsync(wanted, stoppingToken);
             if (isDone || wanted?.Services.Count == 0)
                 Acknowledge(wanted);
-            await WaitAsync(isDone ? CheckPeriod : RetryPeriod, stoppingToken);
+            await WaitAsync(isDone ? CheckInterval : RetryInterval, stoppingToken);
         }
     }
 

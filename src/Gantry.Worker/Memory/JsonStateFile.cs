@@ -15,7 +15,7 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> shap
     where T : class
 {
     /// <summary>A deploy changes names many times in a row; only the last change needs to be written.</summary>
-    private static readonly TimeSpan Debounce = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan DebounceDelay = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
@@ -61,7 +61,7 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> shap
     {
         await foreach (var _ in _changed.Reader.ReadAllAsync(ct))
         {
-            await Task.Delay(Debounce, time, ct);
+            await Task.Delay(DebounceDelay, time, ct);
             while (!TryWrite())
                 await Task.Delay(RetryDelay, time, ct);
         }

@@ -9,7 +9,7 @@ namespace Gantry.Worker.Networking;
 /// </summary>
 internal static class HostInterfaces
 {
-    private const int MostAttempts = 10;
+    private const int MaxAttempts = 10;
 
     /// <exception cref="NetworkingException">All attempts failed.</exception>
     public static IReadOnlyList<T> Select<T>(Func<NetworkInterface, T> look)
@@ -22,7 +22,7 @@ internal static class HostInterfaces
             }
             catch (Exception broken) when (broken is ArgumentException or NetworkInformationException or IOException)
             {
-                if (attempt == MostAttempts)
+                if (attempt == MaxAttempts)
                     throw new NetworkingException($"Cannot read the network interfaces of this machine: {broken.Message}", broken);
             }
         }

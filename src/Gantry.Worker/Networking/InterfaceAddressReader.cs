@@ -6,7 +6,7 @@ namespace Gantry.Worker.Networking;
 internal static class InterfaceAddressReader
 {
     // Interfaces that engines create: one per container, and a bridge per network. Ours leads to other nodes.
-    private static readonly string[] Made = ["docker", "br-", "veth", "gantry"];
+    private static readonly string[] VirtualInterfacePrefixes = ["docker", "br-", "veth", "gantry"];
 
     /// <summary>Sorted by interface, without link-local addresses.</summary>
     /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
@@ -18,7 +18,7 @@ internal static class InterfaceAddressReader
 
     private static IReadOnlyList<string> GetAddresses(NetworkInterface network) =>
         network is { OperationalStatus: OperationalStatus.Up or OperationalStatus.Unknown, NetworkInterfaceType: not NetworkInterfaceType.Loopback }
-        && !Made.Any(prefix => network.Name.StartsWith(prefix, StringComparison.Ordinal))
+        && !VirtualInterfacePrefixes.Any(prefix => network.Name.StartsWith(prefix, StringComparison.Ordinal))
             ? [.. network.GetIPProperties().UnicastAddresses.Where(a => !a.Address.IsIPv6LinkLocal).Select(a => $"{a.Address}").Order(StringComparer.Ordinal)]
             : [];
 }

@@ -10,10 +10,10 @@ namespace Gantry.Worker.Networking;
 /// </summary>
 internal sealed class LeavingBackends(TimeProvider time)
 {
-    public static readonly TimeSpan CheckPeriod = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>TCP repeats a first packet after 1, 3 and 7 s at the latest. A container that was killed never answers.</summary>
-    private static readonly TimeSpan LongestConnect = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(8);
 
     private readonly HashSet<IPAddress> _left = [];
     private HashSet<IPAddress> _current = [];
@@ -36,7 +36,7 @@ internal sealed class LeavingBackends(TimeProvider time)
     /// <summary>Reads all flows of the kernel, but only shortly after a container has left.</summary>
     public bool HaveClientsConnecting()
     {
-        if (_left.Count > 0 && time.GetElapsedTime(_since) < LongestConnect && ConntrackTable.IsAnyConnecting(_left))
+        if (_left.Count > 0 && time.GetElapsedTime(_since) < ConnectTimeout && ConntrackTable.IsAnyConnecting(_left))
             return true;
         _left.Clear();
         return false;

@@ -24,7 +24,7 @@ internal static class NftablesScriptBuilder
     private const int DnsPort = 53;
 
     /// <summary>Fewer ports keep a rule each, and with it their own turn among the replicas.</summary>
-    private const int ShortestRange = 16;
+    private const int MinRangeLength = 16;
 
     public static readonly string SetMark = $"ct mark set ct mark or {FormatHex(Mark)}";
     public static readonly string SetVirtualMark = $"ct mark set ct mark or {FormatHex(Mark | ServiceVirtualAddresses.Mark)}";
@@ -82,7 +82,7 @@ internal static class NftablesScriptBuilder
             var end = start + 1;
             while (end < routes.Count && IsConsecutive(routes[end - 1], routes[end]))
                 end++;
-            if (end - start >= ShortestRange)
+            if (end - start >= MinRangeLength)
                 ranges.Add((routes[start], routes[end - 1].Port));
             else
                 ranges.AddRange(routes[start..end].Select(route => (route, route.Port)));

@@ -18,10 +18,10 @@ internal sealed partial class ServiceDiscoveryReconciler(
     DnsServer dns, PortRouteReconciler ports, PublishedBackendAddresses published, Action<ServiceDiscoveryState> learned, TimeProvider time, ILogger<ServiceDiscoveryReconciler> log) : BackgroundService
 {
     /// <summary>Interval for repairing rules: a restarting engine flushes the rules of others, and people do too.</summary>
-    private static readonly TimeSpan RepairPeriod = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(3);
 
     /// <summary>A port that a process occupied is published at most this long after the process ends.</summary>
-    private static readonly TimeSpan HeldPeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PortRetryInterval = TimeSpan.FromSeconds(2);
 
     private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite });
@@ -153,7 +153,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
 
                 // Also after a failure: other nodes must not wait for a node that cannot apply updates.
                 if (_leaving.HaveClientsConnecting())
-                    recheck.Change(LeavingBackends.CheckPeriod, Timeout.InfiniteTimeSpan);
+                    recheck.Change(LeavingBackends.CheckInterval, Timeout.InfiniteTimeSpan);
                 else
                     AcknowledgeApplied(known, version);
             }
@@ -258,7 +258,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// <returns>True if it is time to compare with the kernel; false if there is an update.</returns>
     private async Task<bool> WaitAsync(CancellationToken ct)
     {
-        var left = (_held is { Count: > 0 } ? HeldPeriod : RepairPeriod) - time.GetElapsedTime(_dueSince);
+        var left = (_held is { Count: > 0 } ? PortRetryInterval : RepairInterval) - time.GetElapsedTime(_dueSince);
         if (left > TimeSpan.Zero)
         {
             using var due = new CancellationTokenSource(left, time);

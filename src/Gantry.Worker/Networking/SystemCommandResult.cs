@@ -8,7 +8,7 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
 {
     // The tools normally take milliseconds. Ten seconds allows for a machine that is swapping, or another program that
     // holds the iptables lock.
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
 
     public bool IsOk => ExitCode == 0;
 
@@ -34,7 +34,7 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
         }
 
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        deadline.CancelAfter(Deadline);
+        deadline.CancelAfter(CommandTimeout);
         try
         {
             var output = process.StandardOutput.ReadToEndAsync(deadline.Token);
@@ -49,7 +49,7 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
             process.Kill(entireProcessTree: true);
             ct.ThrowIfCancellationRequested();
             throw new NetworkingException(
-                $"'{tool} {string.Join(' ', arguments)}' timed out after {Deadline.TotalSeconds:0} s and was killed.");
+                $"'{tool} {string.Join(' ', arguments)}' timed out after {CommandTimeout.TotalSeconds:0} s and was killed.");
         }
         catch (IOException e)
         {

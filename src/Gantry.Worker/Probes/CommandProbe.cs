@@ -8,7 +8,7 @@ namespace Gantry.Worker.Probes;
 /// <summary>Runs a probe command in a container; exit code 0 passes.</summary>
 internal sealed class CommandProbe(IEngine engine, TimeProvider time)
 {
-    private static readonly TimeSpan CleanupDeadline = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(50);
 
     /// <exception cref="OperationCanceledException">The probe timed out, and its process was killed.</exception>
@@ -45,7 +45,7 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
     // The engine has no call to stop an exec, and a hanging command would leave one more process at each interval.
     private async Task KillAsync(string exec, string container)
     {
-        using var deadline = new CancellationTokenSource(CleanupDeadline);
+        using var deadline = new CancellationTokenSource(CleanupTimeout);
         try
         {
             var details = await engine.Execs.InspectAsync(exec, deadline.Token);

@@ -3,10 +3,10 @@ namespace Gantry.Worker.Session;
 /// <summary>Tracks the last contact with a manager. The worker's start counts as a contact.</summary>
 internal sealed class ManagerContactTracker(TimeProvider time)
 {
-    public static readonly TimeSpan DefaultHeartbeat = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan DefaultHeartbeatInterval = TimeSpan.FromSeconds(1);
 
     private long _heardAt = time.GetTimestamp();
-    private long _everyTicks = DefaultHeartbeat.Ticks;
+    private long _everyTicks = DefaultHeartbeatInterval.Ticks;
 
     /// <summary>
     /// The heartbeat interval that the manager requests. Without other traffic, this is the time between contacts.

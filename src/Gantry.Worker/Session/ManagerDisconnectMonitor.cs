@@ -8,11 +8,11 @@ namespace Gantry.Worker.Session;
 /// </summary>
 internal sealed class ManagerDisconnectMonitor(ManagerContactTracker contact, NodeTaskReconciler tasks, TimeProvider time) : BackgroundService
 {
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(LookPeriod, time);
+        using var timer = new PeriodicTimer(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             if (contact.IsCutOff)

@@ -10,7 +10,7 @@ namespace Gantry.Worker.Session;
 internal sealed partial class ManagerStreamRequestHandler(
     IManagerClient link, WorkerIdentity identity, TaskRunnerContext node, NodeTaskReconciler tasks, NodeNetworkStatusReader network, TaskUsageSampler usage, ImageGarbageCollector images, TimeProvider time, ILogger<ManagerStreamRequestHandler> log)
 {
-    private const int LongestReason = 500;
+    private const int MaxReasonLength = 500;
 
     private readonly ConcurrentDictionary<string, Task> _open = new();
     private readonly VolumeStreamHandler _volumes = new(node, time);
@@ -97,7 +97,7 @@ internal sealed partial class ManagerStreamRequestHandler(
         {
             // A proxy in front of a registry may respond with a whole page.
             var reason = refused.Message;
-            return new ResolvedImage(Digest: null, reason.Length <= LongestReason ? reason : reason[..LongestReason] + "…");
+            return new ResolvedImage(Digest: null, reason.Length <= MaxReasonLength ? reason : reason[..MaxReasonLength] + "…");
         }
     }
 

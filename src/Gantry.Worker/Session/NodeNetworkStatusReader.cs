@@ -16,7 +16,7 @@ namespace Gantry.Worker.Session;
 /// <summary>Reads the actual state of this node's DNS names, virtual addresses, ingress and mesh connections.</summary>
 internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler routes, PortRouteReconciler ports, MeshReconciler mesh, DnsServer dns, IngressProcessSupervisor ingress, NodeTaskReconciler tasks)
 {
-    private static readonly TimeSpan PingWithin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(2);
 
     public async Task<NodeNetworkStatus> ReadAsync(CancellationToken ct)
     {
@@ -77,7 +77,7 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
     {
         if (mesh.Link is not { } link)
             return [];
-        var dump = link.Plan.IsEncrypted ? await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["show", link.Interface, "dump"], "", ct) : null;
+        var dump = link.Plan.IsEncrypted ? await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["show", link.Interface, "dump"], "", ct) : null;
         var known = (dump?.Output ?? "").Split('\n').Select(line => line.Split('\t')).Where(fields => fields.Length > 6).ToDictionary(fields => fields[0]);
         var mtu = await MeshInterface.ReadMtuAsync(link.Interface, ct);
         return await Task.WhenAll(link.Plan.Others.Select(async node =>
@@ -95,7 +95,7 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
         {
             using var ping = new Ping();
             var clock = System.Diagnostics.Stopwatch.StartNew();
-            var reply = await ping.SendPingAsync(address, PingWithin, cancellationToken: ct);
+            var reply = await ping.SendPingAsync(address, PingTimeout, cancellationToken: ct);
             return reply.Status == IPStatus.Success ? clock.Elapsed.TotalMilliseconds : null;
         }
         catch (PingException)

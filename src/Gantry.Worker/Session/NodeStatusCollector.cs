@@ -12,7 +12,7 @@ namespace Gantry.Worker.Session;
 internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher engine, NodeImageWatcher images, Func<NodeResourceUsage> usage, Func<IReadOnlyList<TaskCgroupUsage>> tasks)
 {
     // Reports must not wait for an engine that hangs.
-    private static readonly TimeSpan AskedWithin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
 
     private volatile CachedNodeProperties? _known;
 
@@ -58,7 +58,7 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
             return WithAddresses(known);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
         if (_known is not null)
-            patience.CancelAfter(AskedWithin);
+            patience.CancelAfter(QueryTimeout);
         try
         {
             var version = await node.Engine.GetVersionAsync(patience.Token);
@@ -107,7 +107,7 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
         if (engine.Problem is not null)
             return null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(AskedWithin);
+        patience.CancelAfter(QueryTimeout);
         try
         {
             return await ask(patience.Token);

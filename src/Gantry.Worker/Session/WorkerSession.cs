@@ -29,22 +29,22 @@ internal sealed partial class WorkerSession(
     TimeProvider time,
     ILogger<WorkerSession> log) : BackgroundService
 {
-    private static readonly TimeSpan RedialDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RefusedDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>How long the parts of a session that is over may take to end.</summary>
-    private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>How often the node is checked for changes to report.</summary>
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>How often the node's load is reported if nothing else has changed.</summary>
-    private static readonly TimeSpan UsagePeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan UsageInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// How long reports that trigger no action are batched: a pull's progress, or an intermediate state.
     /// </summary>
-    private static readonly TimeSpan ReportPeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
 
     private IReadOnlyList<string> _volumesToRemove = [];
     private long _term;
@@ -60,7 +60,7 @@ internal sealed partial class WorkerSession(
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            var delay = RedialDelay;
+            var delay = ReconnectDelay;
             try
             {
                 var facts = await vitals.GetPropertiesAsync(stoppingToken);
@@ -72,14 +72,14 @@ internal sealed partial class WorkerSession(
                 };
                 var welcome = await link.RegisterAsync(hello, stoppingToken);
                 (_term, _earlierVersions, _version) = (welcome.Term, _earlierVersions + _version, 0);
-                contact.HeartbeatEvery = welcome.HeartbeatEvery > TimeSpan.Zero ? welcome.HeartbeatEvery : ManagerContactTracker.DefaultHeartbeat;
+                contact.HeartbeatEvery = welcome.HeartbeatEvery > TimeSpan.Zero ? welcome.HeartbeatEvery : ManagerContactTracker.DefaultHeartbeatInterval;
                 using var session = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
                 await RunAsync(session, stoppingToken);
             }
             catch (WorkerConnectionException lost)
             {
                 LogLost(lost.Message);
-                delay = lost.IsRefused ? RefusedDelay : RedialDelay;
+                delay = lost.IsRefused ? RefusedDelay : ReconnectDelay;
             }
             catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)
             {
@@ -110,7 +110,7 @@ internal sealed partial class WorkerSession(
 
         // A call to the engine or the kernel that hangs must not keep this node disconnected.
         var ended = Task.WhenAll(parts.Keys);
-        if (await Task.WhenAny(ended, Task.Delay(EndsWithin, time, CancellationToken.None)) != ended && !stopping.IsCancellationRequested)
+        if (await Task.WhenAny(ended, Task.Delay(ShutdownTimeout, time, CancellationToken.None)) != ended && !stopping.IsCancellationRequested)
             LogHanging(string.Join(", ", parts.Where(p => !p.Key.IsCompleted).Select(p => p.Value)));
         await first;
     }
@@ -161,7 +161,7 @@ internal sealed partial class WorkerSession(
         while (true)
         {
             await node.Outbox.WaitForReportAsync().WaitAsync(ct);
-            await Task.WhenAny(node.Outbox.WaitForUrgentReportAsync(), Task.Delay(ReportPeriod, time, ct));
+            await Task.WhenAny(node.Outbox.WaitForUrgentReportAsync(), Task.Delay(ReportInterval, time, ct));
             ct.ThrowIfCancellationRequested();
             var (reports, mark) = node.Outbox.TakePending();
             Model.Faults.Failpoint.Hit("worker.before-report");
@@ -203,25 +203,25 @@ internal sealed partial class WorkerSession(
             var report = await vitals.ReportAsync(identity.Id, ct) with { HeldPorts = routes.Held, RulesRepairedAt = Nullable.Compare(routes.RepairedAt, mesh.RepairedAt) > 0 ? routes.RepairedAt : mesh.RepairedAt, IngressProblem = ingress.Problem };
             var lasting = JsonWithoutDefaults.WriteBytes(report);
             var images = vitals.Images.Images;
-            if (!lasting.AsSpan().SequenceEqual(told) || images != toldImages || time.GetElapsedTime(toldAt) >= UsagePeriod)
+            if (!lasting.AsSpan().SequenceEqual(told) || images != toldImages || time.GetElapsedTime(toldAt) >= UsageInterval)
             {
                 await link.ReportAsync(vitals.WithUsage(report) with { Ingress = ingress.Traffic, Images = images == toldImages ? null : images }, ct);
                 (told, toldAt, toldImages) = (lasting, time.GetTimestamp(), images);
             }
 
-            var due = Task.WhenAny(held, engine, image, Task.Delay(LookPeriod, time, ct));
+            var due = Task.WhenAny(held, engine, image, Task.Delay(PollInterval, time, ct));
 
             // Wait a moment: reporting queries the engine, which is busy creating the container that the new network or
             // volume is for.
             if (await Task.WhenAny(due, network, volume) != due)
-                await Task.WhenAny(due, Task.Delay(ReportPeriod, time, ct));
+                await Task.WhenAny(due, Task.Delay(ReportInterval, time, ct));
             ct.ThrowIfCancellationRequested();
         }
     }
 
     private async Task RemoveVolumesAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(RedialDelay, time);
+        using var timer = new PeriodicTimer(ReconnectDelay, time);
         while (await timer.WaitForNextTickAsync(ct))
         {
             var gone = new List<string>();

@@ -7,7 +7,7 @@ namespace Gantry.Worker.Tasks;
 /// <summary>Keeps the container of <c>gantry run</c> ready, but not started, until its client is attached or has not come in time.</summary>
 internal sealed class ClientAttachGate(TimeProvider time)
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
 
     private readonly Lock _lock = new();
     private long? _since;
@@ -22,7 +22,7 @@ internal sealed class ClientAttachGate(TimeProvider time)
         lock (_lock)
         {
             var waits = task is { AwaitsClient: true, Desired: DesiredTaskState.Running } && container is { Phase: ContainerPhase.Created };
-            _isOpen |= waits && time.GetElapsedTime(_since ??= time.GetTimestamp()) >= LongestWait;
+            _isOpen |= waits && time.GetElapsedTime(_since ??= time.GetTimestamp()) >= MaxWait;
             IsHolding = waits && !_isOpen;
             return IsHolding ? DesiredTaskState.Ready : task.Desired;
         }

@@ -13,15 +13,15 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
     /// Clients that resolved its name just before it was withdrawn still connect in this time, and on a busy machine packets that
     /// took the old route are still on their way.
     /// </summary>
-    private static readonly TimeSpan LastClients = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LateClientGracePeriod = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// How long nodes may take to stop routing to the container. The manager stops waiting for a node once it is down;
     /// this timeout covers a stuck node or an unreachable manager.
     /// </summary>
-    private static readonly TimeSpan LongestWithdrawal = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WithdrawalTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan CheckPeriod = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
 
     /// <param name="wanted">The newest assignment: its bound may change, for example when the stack is removed meanwhile.</param>
     public async Task RunAsync(Func<AssignedTask> wanted, ObservedTaskContainer? container, CancellationToken ct)
@@ -30,8 +30,8 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
         if (container is not { Phase: ContainerPhase.Running, Addresses.Count: > 0, Pid: > 0 })
             return;
         var since = time.GetTimestamp();
-        while (wanted().DrainFor > TimeSpan.Zero && ReceivesTraffic(wanted(), container) && time.GetElapsedTime(since) < LongestWithdrawal)
-            await Task.Delay(CheckPeriod, time, ct);
+        while (wanted().DrainFor > TimeSpan.Zero && ReceivesTraffic(wanted(), container) && time.GetElapsedTime(since) < WithdrawalTimeout)
+            await Task.Delay(CheckInterval, time, ct);
         if (!await IsIdleAsync(wanted, container, ct))
             node.ForgetConnections(container.Addresses);
     }
@@ -43,13 +43,13 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
         long? idleSince = null;
         while (wanted().DrainFor > time.GetElapsedTime(since))
         {
-            await Task.Delay(CheckPeriod, time, ct);
+            await Task.Delay(CheckInterval, time, ct);
 
             // Reading thousands of closed connections takes long, and one that opens meanwhile is not seen: look twice.
             var now = time.GetTimestamp();
             if (ReceivesTraffic(wanted(), container) || node.ConnectionsOf(container.Pid) > 0)
                 idleSince = null;
-            else if (idleSince is { } first && time.GetElapsedTime(first, now) >= LastClients && IsStillIdle(container))
+            else if (idleSince is { } first && time.GetElapsedTime(first, now) >= LateClientGracePeriod && IsStillIdle(container))
                 return true;
             else
                 idleSince ??= now;

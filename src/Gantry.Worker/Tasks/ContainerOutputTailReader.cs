@@ -8,21 +8,21 @@ namespace Gantry.Worker.Tasks;
 /// </summary>
 internal static class ContainerOutputTailReader
 {
-    private const int Lines = 20;
-    private const int LongestOutput = 4096;
+    private const int TailLines = 20;
+    private const int MaxOutputLength = 4096;
 
     /// <summary>The engine answers at once; a log driver that cannot be read must not delay the report.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     /// <returns>Null if it wrote nothing, or its output cannot be read.</returns>
     public static async Task<string?> ReadAsync(IEngine engine, string container, bool tty, TimeProvider time, CancellationToken ct)
     {
-        using var due = new CancellationTokenSource(Patience, time);
+        using var due = new CancellationTokenSource(RequestTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
         var lines = new List<OutputLine>();
         try
         {
-            var frames = engine.Containers.ReadLogsAsync(container, new ContainerLogQuery(Tail: Lines, Timestamps: true), either.Token);
+            var frames = engine.Containers.ReadLogsAsync(container, new ContainerLogQuery(Tail: TailLines, Timestamps: true), either.Token);
             await foreach (var next in LogLineAssembler.ReadAsync(frames, tty, either.Token))
                 lines.AddRange(next);
         }
@@ -31,7 +31,7 @@ internal static class ContainerOutputTailReader
             return null;
         }
 
-        var text = string.Join('\n', lines.OrderBy(l => l.At).TakeLast(Lines).Select(l => l.Text));
-        return text.Length == 0 ? null : text.Length > LongestOutput ? text[^LongestOutput..] : text;
+        var text = string.Join('\n', lines.OrderBy(l => l.At).TakeLast(TailLines).Select(l => l.Text));
+        return text.Length == 0 ? null : text.Length > MaxOutputLength ? text[^MaxOutputLength..] : text;
     }
 }

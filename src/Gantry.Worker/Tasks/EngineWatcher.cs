@@ -13,14 +13,14 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
     /// The number of consecutive timeouts that indicates a deadlock. A single one may mean only a busy engine, and a
     /// node whose engine counts as down has its tasks replaced.
     /// </summary>
-    private const int TimeoutsOfDeadlock = 2;
+    private const int DeadlockThreshold = 2;
 
-    private const string Deadlock = "Docker answers pings, but has not answered a request to list networks for a minute, and cannot start or stop containers then. "
+    private const string DeadlockMessage = "Docker answers pings, but has not answered a request to list networks for a minute, and cannot start or stop containers then. "
         + "Restart it (systemctl restart docker). If it is older than 23.0, upgrade it: those versions can deadlock like this.";
 
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan PingPeriod = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ListPeriod = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(15);
 
     private readonly ChangeSignal _turned = new();
     private volatile string? _problem;
@@ -90,13 +90,13 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
 
     private async Task PingAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(PingPeriod, time);
+        using var timer = new PeriodicTimer(PingInterval, time);
         do
         {
             try
             {
                 await node.Engine.PingAsync(ct);
-                Become(_listTimeouts >= TimeoutsOfDeadlock ? Deadlock : null);
+                Become(_listTimeouts >= DeadlockThreshold ? DeadlockMessage : null);
                 await RecoverVolumesAsync(ct);
             }
             catch (EngineException failure) when (!ct.IsCancellationRequested)
@@ -115,7 +115,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
     // A ping takes none of the engine's locks. This list takes those that every start and stop needs (moby#46661).
     private async Task ListNetworksAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(ListPeriod, time);
+        using var timer = new PeriodicTimer(ListInterval, time);
         while (await timer.WaitForNextTickAsync(ct))
         {
             try

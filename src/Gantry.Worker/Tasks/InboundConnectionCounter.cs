@@ -14,13 +14,13 @@ internal static class InboundConnectionCounter
     // Two sides of one TCP connection end one after the other. These have sent all and the client has it all (FIN_WAIT2,
     // TIME_WAIT, CLOSE). In any other state the kernel may still hold a part of the answer, although the process has closed
     // the socket; it is lost with the container, and the client waits for it without end.
-    private static readonly string[] Ended = ["05", "06", "07", Listening];
+    private static readonly string[] ClosedStates = ["05", "06", "07", Listening];
 
     // Each four bytes are in the byte order of the machine, so an IPv4 address ends with its first byte.
     private const string LoopbackV4 = "7F";
     private const string LoopbackV6 = "00000000000000000000000001000000";
     private const string MappedV4 = "0000000000000000FFFF0000";
-    private const int LettersOfV4 = 8;
+    private const int Ipv4HexLength = 8;
 
     /// <returns>0 if the process cannot be seen.</returns>
     public static int Count(int pid) => pid <= 0 ? 0 : CountInTable([.. Read($"/proc/{pid}/net/tcp"), .. Read($"/proc/{pid}/net/tcp6")]);
@@ -30,7 +30,7 @@ internal static class InboundConnectionCounter
     {
         var sockets = table.Select(line => line.Split(' ', 5, StringSplitOptions.RemoveEmptyEntries)).Where(fields => fields.Length > 3).ToList();
         var listening = sockets.Where(s => s[3] == Listening).Select(s => ParsePort(s[1])).ToHashSet();
-        return sockets.Count(s => !Ended.Contains(s[3]) && listening.Contains(ParsePort(s[1])) && !IsLoopback(s[2]));
+        return sockets.Count(s => !ClosedStates.Contains(s[3]) && listening.Contains(ParsePort(s[1])) && !IsLoopback(s[2]));
     }
 
     private static string[] Read(string path)
@@ -52,7 +52,7 @@ internal static class InboundConnectionCounter
     private static bool IsLoopback(string endpoint)
     {
         var address = endpoint[..endpoint.IndexOf(':', StringComparison.Ordinal)];
-        var isV4 = address.Length == LettersOfV4 || address.StartsWith(MappedV4, StringComparison.Ordinal);
+        var isV4 = address.Length == Ipv4HexLength || address.StartsWith(MappedV4, StringComparison.Ordinal);
         return address == LoopbackV6 || (isV4 && address.EndsWith(LoopbackV4, StringComparison.Ordinal));
     }
 }

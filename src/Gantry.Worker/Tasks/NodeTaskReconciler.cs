@@ -21,7 +21,7 @@ internal sealed partial class NodeTaskReconciler(
     TaskRunnerContext node, Action<IReadOnlyList<DnsClientContainer>> moved, TimeProvider time, ILogger<NodeTaskReconciler> log) : BackgroundService
 {
     /// <summary>Events can be lost. This is how long a lost one can go unnoticed.</summary>
-    private static readonly TimeSpan ComparePeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResyncInterval = TimeSpan.FromSeconds(10);
 
     private const int DnsPort = 53;
 
@@ -84,7 +84,7 @@ internal sealed partial class NodeTaskReconciler(
 
     private async Task RunResyncTimerAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(ComparePeriod, time);
+        using var timer = new PeriodicTimer(ResyncInterval, time);
         while (await timer.WaitForNextTickAsync(ct))
             await PostAsync(new NodeTaskReconcilerMessage.Resync(), ct);
     }

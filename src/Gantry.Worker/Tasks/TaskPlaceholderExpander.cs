@@ -24,8 +24,8 @@ internal static class TaskPlaceholderExpander
 
         var values = await GetValuesAsync(task, self, engine, ct);
         var hostname = spec.Hostname is { } template ? SwarmPlaceholderExpander.Expand(template, values) : null;
-        if (hostname?.Length > ContainerSpec.LongestHostname)
-            throw EngineException.CreateRefused(null, new EngineCallDescription("create the container"), $"its hostname {hostname} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.LongestHostname}");
+        if (hostname?.Length > ContainerSpec.MaxHostnameLength)
+            throw EngineException.CreateRefused(null, new EngineCallDescription("create the container"), $"its hostname {hostname} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.MaxHostnameLength}");
         return spec with
         {
             Hostname = hostname,

@@ -13,8 +13,8 @@ namespace Gantry.Worker.Tasks;
 internal sealed partial class TaskRunner(
     AssignedTask task, ObservedTaskContainer? container, TaskRunnerContext node, Action<TaskId> started, TimeProvider time, ILogger log)
 {
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly WakeSignal _wake = new();
     private readonly TaskPreparer _preparation = new(node, log);
@@ -100,15 +100,15 @@ internal sealed partial class TaskRunner(
 
     private async Task RunLoopAsync(CancellationToken ct)
     {
-        var retry = FirstRetry;
+        var retry = InitialRetryDelay;
         while (!ct.IsCancellationRequested && !IsFinished)
         {
             try
             {
                 while (await AdvanceAsync(turn: null, ct))
-                    retry = FirstRetry;
+                    retry = InitialRetryDelay;
                 if (!IsFinished)
-                    await (_client.IsHolding ? _wake.ConsumeAsync(FirstRetry, time, ct) : _wake.ConsumeAsync(ct));
+                    await (_client.IsHolding ? _wake.ConsumeAsync(InitialRetryDelay, time, ct) : _wake.ConsumeAsync(ct));
             }
             catch (Exception) when (ct.IsCancellationRequested)
             {
@@ -126,7 +126,7 @@ internal sealed partial class TaskRunner(
                 _isStale = true;
                 ReportProblem(failure.Message);
                 await _wake.WaitAsync(retry, time, ct);
-                retry = retry * 2 < LongestRetry ? retry * 2 : LongestRetry;
+                retry = retry * 2 < MaxRetryDelay ? retry * 2 : MaxRetryDelay;
             }
         }
     }

@@ -11,7 +11,7 @@ namespace Gantry.Worker.Volumes;
 internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 {
     // Both lists are stored in the node's record; a thousand names add at most about 64 kB.
-    private const int MostTold = 1_000;
+    private const int MaxReported = 1_000;
 
     private readonly ChangeSignal _made = new();
     private readonly ChangeSignal _surveyed = new();
@@ -152,9 +152,9 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             .ToList();
         var missing = assigned.Values.ExceptBy(volumes.Select(v => v.Name), v => v.Name).Select(VolumeCopyRules.DescribeMissing);
         var list = new NodeVolumeList(
-            [.. volumes.Where(v => !IsOurs(v)).Select(v => v.Name).Take(MostTold)],
-            [.. volumes.Where(v => IsOurs(v) || assigned.GetValueOrDefault(v.Name) is { External: false }).Select(v => ToSpec(v, assigned.GetValueOrDefault(v.Name))).Take(MostTold)],
-            [.. missing.Concat(volumes.Select(v => Markers.Reconcile(v, GetAssigned))).OfType<VolumeCopy>().Take(MostTold)]);
+            [.. volumes.Where(v => !IsOurs(v)).Select(v => v.Name).Take(MaxReported)],
+            [.. volumes.Where(v => IsOurs(v) || assigned.GetValueOrDefault(v.Name) is { External: false }).Select(v => ToSpec(v, assigned.GetValueOrDefault(v.Name))).Take(MaxReported)],
+            [.. missing.Concat(volumes.Select(v => Markers.Reconcile(v, GetAssigned))).OfType<VolumeCopy>().Take(MaxReported)]);
         _surveyed.Raise();
         return list;
     }

@@ -6,7 +6,7 @@ namespace Gantry.Worker.Volumes;
 /// <summary>Counts the containers of this node's volumes, and measures them at most once a minute: the engine reads all their files for it.</summary>
 internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)
 {
-    private static readonly TimeSpan GoodFor = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CacheLifetime = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private Task<Dictionary<string, long>>? _measuring;
@@ -27,7 +27,7 @@ internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)
         lock (_lock)
         {
             var now = time.GetUtcNow();
-            if (_measuring is null || _measuring.IsFaulted || (_measuring.IsCompleted && now - _since > GoodFor))
+            if (_measuring is null || _measuring.IsFaulted || (_measuring.IsCompleted && now - _since > CacheLifetime))
                 (_measuring, _since) = (MeasureAsync(), now);
             return _measuring.WaitAsync(ct);
         }

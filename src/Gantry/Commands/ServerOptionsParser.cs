@@ -10,7 +10,7 @@ namespace Gantry.Commands;
 internal static class ServerOptionsParser
 {
     // sockaddr_un(7): 108 bytes including the terminating zero.
-    private const int LongestSocketPath = 107;
+    private const int MaxSocketPathLength = 107;
 
     /// <exception cref="CliException">The address or port is missing or invalid.</exception>
     public static IPEndPoint ParseEndpoint(string flag, string text) =>
@@ -63,9 +63,9 @@ internal static class ServerOptionsParser
     {
         var path = Path.GetFullPath(text);
         var length = Encoding.UTF8.GetByteCount(path);
-        return length <= LongestSocketPath
+        return length <= MaxSocketPathLength
             ? path
-            : throw new CliException(ExitCode.Usage, $"--socket {path} is {length} bytes long; the limit for socket paths is {LongestSocketPath}.", "Use a shorter path.");
+            : throw new CliException(ExitCode.Usage, $"--socket {path} is {length} bytes long; the limit for socket paths is {MaxSocketPathLength}.", "Use a shorter path.");
     }
 
     /// <exception cref="CliException">It is neither an IP address nor a DNS name.</exception>

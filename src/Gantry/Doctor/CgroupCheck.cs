@@ -5,13 +5,13 @@ namespace Gantry.Doctor;
 /// <summary>Checks whether memory, CPU and process limits can be enforced. Pure.</summary>
 internal static class CgroupCheck
 {
-    private static readonly string[] Needed = ["cpu", "memory", "pids"];
+    private static readonly string[] RequiredControllers = ["cpu", "memory", "pids"];
 
     public static DoctorCheck Evaluate(CgroupProbeResult cgroups)
     {
         if (cgroups.Version is not { } version)
             return DoctorCheck.Fail("cgroup", "No cgroups are mounted.", "Run mount -t cgroup2 none /sys/fs/cgroup, and restart Docker.");
-        var missing = Needed.Except(cgroups.Controllers).ToList();
+        var missing = RequiredControllers.Except(cgroups.Controllers).ToList();
         if (missing.Count > 0)
         {
             var fix = missing.Contains("memory")

@@ -6,20 +6,20 @@ namespace Gantry.Doctor;
 internal static class ClockCheck
 {
     // A larger difference makes times in lists misleading; certificates and tokens tolerate minutes.
-    private static readonly TimeSpan Misleading = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Refused = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan WarningSkew = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FailureSkew = TimeSpan.FromMinutes(5);
 
-    private const string Synchronise = "Synchronize both clocks with NTP: apt-get install chrony (dnf install chrony, apk add chrony).";
+    private const string SynchronizeHint = "Synchronize both clocks with NTP: apt-get install chrony (dnf install chrony, apk add chrony).";
 
     /// <param name="difference">The other clock minus ours.</param>
     /// <param name="other">The owner of the other clock: <c>manager</c>, <c>server</c>.</param>
     public static DoctorCheck Evaluate(TimeSpan difference, string other)
     {
         var found = $"{AgeFormatter.FormatShort(difference.Duration())} {(difference < TimeSpan.Zero ? "ahead of" : "behind")} the {other}'s";
-        if (difference.Duration() > Refused)
-            return DoctorCheck.Fail("clock", $"The clock is {found}: certificates and tokens are rejected.", Synchronise);
-        return difference.Duration() > Misleading
-            ? DoctorCheck.Warn("clock", $"The clock is {found}.", Synchronise)
+        if (difference.Duration() > FailureSkew)
+            return DoctorCheck.Fail("clock", $"The clock is {found}: certificates and tokens are rejected.", SynchronizeHint);
+        return difference.Duration() > WarningSkew
+            ? DoctorCheck.Warn("clock", $"The clock is {found}.", SynchronizeHint)
             : DoctorCheck.Pass("clock", $"in sync with the clock of the {other}");
     }
 

@@ -5,7 +5,7 @@ namespace Gantry.Doctor;
 /// <summary>Checks the machine's role by its data folder, and the folder's permissions. Pure.</summary>
 internal static class DataFolderCheck
 {
-    private const UnixFileMode OfOthers =
+    private const UnixFileMode NonOwnerPermissions =
         UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
 
     public static IEnumerable<DoctorCheck> Evaluate(DataFolderProbeResult folder, bool isRoot)
@@ -31,7 +31,7 @@ internal static class DataFolderCheck
     {
         if (folder.Mode is not { } mode)
             return DoctorCheck.Pass("data directory", "does not exist yet, will be created at the first start");
-        return (mode & OfOthers) == UnixFileMode.None
+        return (mode & NonOwnerPermissions) == UnixFileMode.None
             ? DoctorCheck.Pass("data directory", $"mode {FormatOctal(mode)}")
             : DoctorCheck.Fail("data directory", $"{folder.Path} has mode {FormatOctal(mode)}: other users can read keys and state.", $"chmod 700 {folder.Path}");
     }

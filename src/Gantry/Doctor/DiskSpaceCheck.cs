@@ -7,8 +7,8 @@ namespace Gantry.Doctor;
 internal static class DiskSpaceCheck
 {
     private const double LowShare = 0.10;
-    private const double NoShare = 0.02;
-    private const long LeastBytes = 500_000_000;
+    private const double CriticalShare = 0.02;
+    private const long MinBytes = 500_000_000;
 
     public static DoctorCheck Evaluate(DiskSpaceProbeResult disk)
     {
@@ -17,7 +17,7 @@ internal static class DiskSpaceCheck
         var fix = disk.What == "engine disk"
             ? "Remove stopped containers and unused images with docker system prune, or enlarge the disk."
             : $"Free some space (du -xh --max-depth=2 {disk.Folder} shows the largest directories), or enlarge the disk.";
-        if (share < NoShare || disk.FreeBytes < LeastBytes)
+        if (share < CriticalShare || disk.FreeBytes < MinBytes)
             return DoctorCheck.Fail(disk.What, $"{disk.Folder}: {found}. Changes and image pulls will soon fail.", fix);
         return share < LowShare
             ? DoctorCheck.Warn(disk.What, $"{disk.Folder}: {found}.", fix)

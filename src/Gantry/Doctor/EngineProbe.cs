@@ -11,7 +11,7 @@ namespace Gantry.Doctor;
 internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
 {
     // Short, because the user is waiting.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private const string OwnNetwork = "bridge";
     private const string BridgeName = "com.docker.network.bridge.name";
@@ -20,7 +20,7 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
     {
         if (!File.Exists(address.SocketPath))
             return EngineProbeResult.FromConnection(new EngineConnectionResult.NoSocket());
-        using var engine = new DockerEngine(address, time, EngineTimeouts.Default with { Ping = Patience, Call = Patience });
+        using var engine = new DockerEngine(address, time, EngineTimeouts.Default with { Ping = RequestTimeout, Call = RequestTimeout });
         try
         {
             var api = await engine.PingAsync(ct);
@@ -48,7 +48,7 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
     {
         EngineFailureReason.Unreachable when failed.InnerException?.InnerException is SocketException { SocketErrorCode: SocketError.AccessDenied } => new EngineConnectionResult.PermissionDenied(),
         EngineFailureReason.Unreachable or EngineFailureReason.Refused or EngineFailureReason.PullStalled => new EngineConnectionResult.Unresponsive(failed.Reason.TrimEnd('.')),
-        EngineFailureReason.DeadlinePassed => new EngineConnectionResult.Unresponsive($"no response within {Patience.TotalSeconds:0} s; Docker may be hanging or overloaded"),
+        EngineFailureReason.DeadlinePassed => new EngineConnectionResult.Unresponsive($"no response within {RequestTimeout.TotalSeconds:0} s; Docker may be hanging or overloaded"),
         EngineFailureReason.Unsupported => new EngineConnectionResult.Unsupported(failed.Reason),
         _ => throw new UnreachableException(),
     };

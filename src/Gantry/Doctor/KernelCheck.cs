@@ -6,7 +6,7 @@ namespace Gantry.Doctor;
 internal static class KernelCheck
 {
     // The oldest kernel of a supported enterprise distribution (RHEL 8).
-    private static readonly Version OldestTried = new(4, 18);
+    private static readonly Version OldestTestedVersion = new(4, 18);
 
     /// <summary>All features that a probe should look for.</summary>
     public static readonly IReadOnlyList<string> Features = ["overlay", "bridge", "veth", "nf_tables", "br_netfilter", "tun"];
@@ -23,8 +23,8 @@ internal static class KernelCheck
     private static DoctorCheck CheckVersion(string release)
     {
         var digits = release.Split('.', 3) is [var major, var minor, ..] ? $"{major}.{string.Concat(minor.TakeWhile(char.IsAsciiDigit))}" : release;
-        return Version.TryParse(digits, out var version) && version < OldestTried
-            ? DoctorCheck.Warn("kernel", $"Linux {release} is older than the oldest tested version.", $"Use a distribution with Linux {OldestTried} or newer.")
+        return Version.TryParse(digits, out var version) && version < OldestTestedVersion
+            ? DoctorCheck.Warn("kernel", $"Linux {release} is older than the oldest tested version.", $"Use a distribution with Linux {OldestTestedVersion} or newer.")
             : DoctorCheck.Pass("kernel", $"Linux {release}");
     }
 

@@ -12,8 +12,8 @@ namespace Gantry.Doctor;
 /// <param name="known">CAs that may sign the manager's certificate; null if this machine has none yet.</param>
 internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? known, TimeProvider time)
 {
-    private const int LongestAuthorities = 64 * 1024;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private const int MaxCaBundleBytes = 64 * 1024;
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private bool? _isTrusted;
 
@@ -23,11 +23,11 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
     {
         try
         {
-            return await TimeoutRunner.RunAsync(Patience, time, QueryAsync, ct);
+            return await TimeoutRunner.RunAsync(RequestTimeout, time, QueryAsync, ct);
         }
         catch (TimeoutException)
         {
-            return new ManagerProbeResult(Address, $"{Address} did not respond within {Patience.TotalSeconds:0} s.", IsTrusted: null);
+            return new ManagerProbeResult(Address, $"{Address} did not respond within {RequestTimeout.TotalSeconds:0} s.", IsTrusted: null);
         }
         catch (Exception failed) when (failed is HttpRequestException or IOException)
         {
@@ -39,7 +39,7 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
 
     private async Task<ManagerProbeResult> QueryAsync(CancellationToken ct)
     {
-        using var handler = new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false, ConnectTimeout = Patience, SslOptions = CreateTlsOptions() };
+        using var handler = new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false, ConnectTimeout = RequestTimeout, SslOptions = CreateTlsOptions() };
         using var client = new HttpClient(handler) { BaseAddress = manager };
         using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/link/authority") { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
         using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
@@ -62,7 +62,7 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
 
     private static async Task<string?> ReadAuthorityAsync(HttpResponseMessage answer, CancellationToken ct)
     {
-        var bytes = new byte[LongestAuthorities];
+        var bytes = new byte[MaxCaBundleBytes];
         await using var body = await answer.Content.ReadAsStreamAsync(ct);
         var length = await body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
         var shown = new X509Certificate2Collection();

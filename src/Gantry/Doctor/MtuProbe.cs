@@ -13,10 +13,10 @@ namespace Gantry.Doctor;
 internal static partial class MtuProbe
 {
     private const nuint GetMtu = 0x8921;
-    private const int NameRoom = 16;
+    private const int NameBytes = 16;
 
     /// <summary>Size of a struct ifreq: the name, then a union.</summary>
-    private const int RequestRoom = 40;
+    private const int RequestBytes = 40;
 
     /// <returns>Null if there is no default route.</returns>
     public static MtuProbeResult? Read(string? bridge)
@@ -35,9 +35,9 @@ internal static partial class MtuProbe
 
     private static unsafe int? ReadMtu(string link)
     {
-        Span<byte> request = stackalloc byte[RequestRoom];
+        Span<byte> request = stackalloc byte[RequestBytes];
         request.Clear();
-        if (Encoding.UTF8.GetByteCount(link) >= NameRoom)
+        if (Encoding.UTF8.GetByteCount(link) >= NameBytes)
             return null;
         Encoding.UTF8.GetBytes(link, request);
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
@@ -47,7 +47,7 @@ internal static partial class MtuProbe
                 return null;
         }
 
-        return BinaryPrimitives.ReadInt32LittleEndian(request[NameRoom..]);
+        return BinaryPrimitives.ReadInt32LittleEndian(request[NameBytes..]);
     }
 
     [LibraryImport("libc", EntryPoint = "ioctl")]

@@ -10,7 +10,7 @@ internal static partial class PortProbe
     private const int DnsPort = 53;
 
     // An address reserved for documentation: only a listener on all addresses conflicts with it.
-    private static readonly IPAddress Nowhere = IPAddress.Parse("192.0.2.53");
+    private static readonly IPAddress UnassignedAddress = IPAddress.Parse("192.0.2.53");
 
     public static async Task<IReadOnlyList<PortProbeResult>> ReadAsync(
         MachineProbeSettings target, DataFolderProbeResult folder, IReadOnlyList<IPAddress> gateways, CancellationToken ct)
@@ -27,7 +27,7 @@ internal static partial class PortProbe
 
         ports.Add(new(
             $"{DnsPort}", "DNS for containers, on the addresses of this machine in the container networks", PortRequirementLevel.Now,
-            gateways.Prepend(Nowhere).Select(a => FindTcpHolder(new IPEndPoint(a, DnsPort)) ?? FindUdpHolder(new IPEndPoint(a, DnsPort))).FirstOrDefault(h => h is not null),
+            gateways.Prepend(UnassignedAddress).Select(a => FindTcpHolder(new IPEndPoint(a, DnsPort)) ?? FindUdpHolder(new IPEndPoint(a, DnsPort))).FirstOrDefault(h => h is not null),
             "configure it to listen only on its own addresses (dnsmasq: bind-dynamic and listen-address=127.0.0.1; BIND: listen-on)"));
         if (target.DnsListen is { } names)
             ports.Add(new($"{names.Port}", "DNS for processes on this machine", PortRequirementLevel.Perhaps, FindUdpHolder(names) ?? FindTcpHolder(names), "set another port with --dns-listen ADDR:PORT, or turn it off with --dns-listen off"));

@@ -7,7 +7,7 @@ namespace Gantry.Roles;
 /// <summary>Guesses the address at which others reach this machine.</summary>
 internal static class AdvertiseAddressDetector
 {
-    private const string OnlyOneself = "127.0.0.1";
+    private const string LoopbackAddress = "127.0.0.1";
 
     /// <returns>The first IPv4 address of an interface that is up and not loopback; loopback if there is none.</returns>
     public static string Detect() =>
@@ -18,5 +18,5 @@ internal static class AdvertiseAddressDetector
             .SelectMany(i => i.GetIPProperties().UnicastAddresses)
             .Where(a => a.Address.AddressFamily == AddressFamily.InterNetwork)
             .Select(a => a.Address.ToString())
-            .FirstOrDefault() ?? OnlyOneself;
+            .FirstOrDefault() ?? LoopbackAddress;
 }

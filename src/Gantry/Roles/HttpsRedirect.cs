@@ -9,7 +9,7 @@ namespace Gantry.Roles;
 internal static partial class HttpsRedirect
 {
     private const byte TlsHandshake = 0x16;
-    private const int LongestHead = 8 * 1024;
+    private const int MaxHeadLength = 8 * 1024;
 
     /// <summary>As long as Kestrel gives a TLS handshake.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
@@ -35,7 +35,7 @@ internal static partial class HttpsRedirect
                 return true;
             }
 
-            while (!read.IsCompleted && read.Buffer.Length < LongestHead && !Encoding.ASCII.GetString(read.Buffer).Contains("\r\n\r\n", StringComparison.Ordinal))
+            while (!read.IsCompleted && read.Buffer.Length < MaxHeadLength && !Encoding.ASCII.GetString(read.Buffer).Contains("\r\n\r\n", StringComparison.Ordinal))
             {
                 input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
                 read = await input.ReadAsync(late.Token);

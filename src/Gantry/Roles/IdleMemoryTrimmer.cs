@@ -23,7 +23,7 @@ internal sealed partial class IdleMemoryTrimmer(TimeProvider time) : BackgroundS
     /// <summary>Bytes allocated in one period, more than in the last. Such work may have freed much without growing, as a removal does.</summary>
     private const long BurstFrom = 8 << 20;
 
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -31,10 +31,10 @@ internal sealed partial class IdleMemoryTrimmer(TimeProvider time) : BackgroundS
         while (true)
         {
             var (cpu, total) = (Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes());
-            await Task.Delay(Period, time, stoppingToken);
+            await Task.Delay(Interval, time, stoppingToken);
             var allocated = GC.GetTotalAllocatedBytes() - total;
             mostAllocated = Math.Max(mostAllocated, allocated);
-            var isQuiet = Environment.CpuUsage.TotalTime - cpu < Period * QuietBelow;
+            var isQuiet = Environment.CpuUsage.TotalTime - cpu < Interval * QuietBelow;
             if (isQuiet && (mostAllocated - allocated > BurstFrom || Environment.WorkingSet > trimmed * GrownFrom))
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);

@@ -10,7 +10,7 @@ namespace Gantry.Roles;
 /// <param name="manager">The manager to join; null if the data folder has it.</param>
 internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, Uri? manager, EncodedJoinToken? token, TimeProvider time, ILogger<NodeCredentialsProvider> log)
 {
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
     /// <returns>Null if it was stopped before it got any.</returns>
     public async Task<NodeCredentials?> GetCredentialsAsync(NodeCredentialsStore folder, CancellationToken ct)
@@ -35,7 +35,7 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
             {
                 // This happens when a machine boots before its manager.
                 LogNotYet(failed.Message);
-                await Task.Delay(RetryAfter, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryDelay, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 

@@ -21,7 +21,7 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     /// <summary>Maximum time for a shutdown. The service manager should not have to wait, and no container depends on it.</summary>
-    private static readonly TimeSpan StopWithin = TimeSpan.FromMilliseconds(1500);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromMilliseconds(1500);
 
     public async Task<int> RunAsync(CancellationToken ct)
     {
@@ -102,7 +102,7 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
             await stopped.Task;
         await SystemdNotifier.NotifyAsync("STOPPING=1", environment.Variable);
 
-        using var patience = new CancellationTokenSource(StopWithin);
+        using var patience = new CancellationTokenSource(ShutdownTimeout);
         await leadership.CancelAsync();
         List<Task> ends = [api.StopAsync(patience.Token), .. duties, .. parts.Select(p => p.StopAsync(patience.Token)), .. kept];
         await Task.WhenAll(ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

@@ -9,7 +9,7 @@ namespace Gantry.Roles;
 internal static class ServerSelfChecks
 {
     /// <summary>A change needs a few pages in the store's log; with less free space than this, the next one may fail.</summary>
-    private const long LeastFreeBytes = 1 << 20;
+    private const long MinFreeBytes = 1 << 20;
 
     public static IReadOnlyList<ServerSelfCheckResult> Run(Snapshot state, WorkerComponents worker, DataKeyCipher secrets, string dataDirectory) =>
     [
@@ -23,7 +23,7 @@ internal static class ServerSelfChecks
     private static string? FindDiskProblem(string dataDirectory)
     {
         var free = new DriveInfo(dataDirectory).AvailableFreeSpace;
-        return free >= LeastFreeBytes
+        return free >= MinFreeBytes
             ? null
             : $"The disk with {dataDirectory} has only {ByteSizeFormatter.Format(free)} free, so changes are rejected. Free some disk space. A restart is not needed.";
     }

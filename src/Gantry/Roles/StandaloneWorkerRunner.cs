@@ -17,9 +17,9 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     /// <summary>How long to wait after a restart for the previous worker on the same folder to exit.</summary>
-    private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan StopWithin = TimeSpan.FromMilliseconds(1500);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromMilliseconds(1500);
 
     private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(2);
 
@@ -30,7 +30,7 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
         NodeProcess.Prepare(logs);
         var log = logs.CreateLogger<StandaloneWorkerRunner>();
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
-        using var held = await WorkerSingleInstanceLock.AcquireAsync(settings.DataDirectory, EndsWithin, time, ct);
+        using var held = await WorkerSingleInstanceLock.AcquireAsync(settings.DataDirectory, ExitTimeout, time, ct);
         var folder = new NodeCredentialsStore(settings.DataDirectory);
         if (await new NodeCredentialsProvider(settings, manager, token, time, logs.CreateLogger<NodeCredentialsProvider>()).GetCredentialsAsync(folder, ct) is not { } credentials)
             return ExitCode.Ok;
@@ -66,7 +66,7 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
 
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await SystemdNotifier.NotifyAsync("STOPPING=1", environment.Variable);
-        using var patience = new CancellationTokenSource(StopWithin);
+        using var patience = new CancellationTokenSource(ShutdownTimeout);
         await running.CancelAsync();
         await Task.WhenAll([.. parts.Select(p => p.StopAsync(patience.Token)), .. kept])
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

@@ -10,7 +10,7 @@ namespace Gantry.Roles;
 internal static class WebUiFileServer
 {
     private const string Prefix = "page/";
-    private const string Compressed = ".br";
+    private const string CompressedSuffix = ".br";
     private const string Index = "index.html";
 
     /// <summary>Scripts run only from files of ours. Styles come from there too, or from those scripts, which know the nonce.</summary>
@@ -46,7 +46,7 @@ internal static class WebUiFileServer
         return isPage && Open(Index) is { } index ? SendPageAsync(http, index) : next(http);
     }
 
-    private static Stream? Open(string name) => typeof(WebUiFileServer).Assembly.GetManifestResourceStream($"{Prefix}{name}{Compressed}");
+    private static Stream? Open(string name) => typeof(WebUiFileServer).Assembly.GetManifestResourceStream($"{Prefix}{name}{CompressedSuffix}");
 
     private static IHeaderDictionary AddSecurityHeaders(HttpResponse response, string policy)
     {

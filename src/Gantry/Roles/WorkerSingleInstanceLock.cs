@@ -5,7 +5,7 @@ namespace Gantry.Roles;
 /// <summary>Held by a worker as long as it runs, so that no second process works on its data folder.</summary>
 internal static class WorkerSingleInstanceLock
 {
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <param name="within">How long to wait for one that is just ending.</param>
     /// <exception cref="CliException">Another process holds it.</exception>
@@ -20,7 +20,7 @@ internal static class WorkerSingleInstanceLock
             }
             catch (IOException) when (time.GetElapsedTime(since) < within)
             {
-                await Task.Delay(RetryAfter, time, ct);
+                await Task.Delay(RetryDelay, time, ct);
             }
             catch (IOException held)
             {

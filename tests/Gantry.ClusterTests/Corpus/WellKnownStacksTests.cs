@@ -42,7 +42,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         var during = await TracesAsync();
         Assert.All(["containers", "networks", "rules", "mounts", "lists", "records"], kind => Assert.NotEqual(before[kind], during[kind]));
         (await GantryAsync("stack", "rm", stack.Name, "--volumes", "--yes")).Expect(0);
-        await Eventually.HoldsAsync(async _ => DescribeChanges(before, await TracesAsync()).Length == 0, Eventually.Patience, async () => $"all is as before. {DescribeChanges(before, await TracesAsync())}", Ct);
+        await Eventually.HoldsAsync(async _ => DescribeChanges(before, await TracesAsync()).Length == 0, Eventually.WaitTimeout, async () => $"all is as before. {DescribeChanges(before, await TracesAsync())}", Ct);
     }
 
     private async Task<StackSpec> ReadAsync(CorpusProject project)

@@ -15,7 +15,7 @@ public sealed class ConcurrentDeployTests(SharedServer shared) : IClassFixture<S
         const int Clients = 12;
 
         var answers = await Task.WhenAll(Enumerable.Range(1, Clients).Select(n => _server.Api.TryDeployAsync(stack, Composes.Sleeper(tag: $"{n}"), ct)));
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.Patience, "race is in service", ct);
+        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "race is in service", ct);
 
         Assert.All(answers, a => Assert.True(a.IsAccepted, ServerApi.Describe(a.Problem)));
         var deployments = await Task.WhenAll(answers.Select(a => _server.Api.DeploymentAsync(a.Change!.DeploymentId!.Value, ct)));

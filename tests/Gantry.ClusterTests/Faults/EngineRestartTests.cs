@@ -6,7 +6,7 @@ namespace Gantry.ClusterTests.Faults;
 /// <summary>Tests restarts of a real dockerd while the server keeps running.</summary>
 public sealed class EngineRestartTests
 {
-    private static readonly TimeSpan BackWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan BackTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task An_engine_that_is_restarted_has_every_service_back_and_nothing_twice()
@@ -20,12 +20,12 @@ public sealed class EngineRestartTests
 
         await engine.StopAsync(ct);
         await server.UntilAsync(
-            async token => (await server.Api.NodesAsync(token)).Items.Single().State == NodeState.EngineDown, BackWithin, "the engine is missed", ct);
+            async token => (await server.Api.NodesAsync(token)).Items.Single().State == NodeState.EngineDown, BackTimeout, "the engine is missed", ct);
         await engine.StartAgainAsync(ct);
         await using var sampler = new InvariantSampler(server.Cluster);
         await server.UntilAsync(
             async token => await server.IsInServiceAsync(stack, token) && (await server.Cluster.RunningAsync(stack, token)).Count == 4,
-            BackWithin, "all four run again", ct);
+            BackTimeout, "all four run again", ct);
 
         var after = await server.Cluster.RunningAsync(stack, ct);
         Assert.Equal(before.Select(c => c.Slot), after.Select(c => c.Slot));

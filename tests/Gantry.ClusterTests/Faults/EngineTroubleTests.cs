@@ -39,7 +39,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(answer.DeploymentId!.Value, ct)).State);
         _proxy.ComeUp();
 
-        var ended = await _server.WaitForDeploymentAsync(answer.DeploymentId.Value, Eventually.Patience, ct);
+        var ended = await _server.WaitForDeploymentAsync(answer.DeploymentId.Value, Eventually.WaitTimeout, ct);
         Assert.Equal(DeploymentState.Succeeded, ended.State);
         Assert.Equal(before, await _server.Cluster.StartsAsync(beforeStack, ct));
     }
@@ -75,7 +75,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         _proxy.Resume();
 
         await UntilNodeIsAsync(NodeState.Ready, ct);
-        Assert.Equal(DeploymentState.Succeeded, (await _server.WaitForDeploymentAsync(answer.DeploymentId!.Value, Eventually.Patience, ct)).State);
+        Assert.Equal(DeploymentState.Succeeded, (await _server.WaitForDeploymentAsync(answer.DeploymentId!.Value, Eventually.WaitTimeout, ct)).State);
         Assert.Equal(before, await _server.Cluster.StartsAsync(hungStack, ct));
     }
 
@@ -97,7 +97,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
 
         await _server.UntilAsync(
             async token => (await _server.Cluster.RunningAsync(stack, token)) is { Count: 3 } running && !running.Any(r => victims.Any(v => v.Id == r.Id)),
-            Eventually.Patience, "all three are replaced", ct);
+            Eventually.WaitTimeout, "all three are replaced", ct);
     }
 
     [Theory]
@@ -123,5 +123,5 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
     }
 
     private Task<TimeSpan> UntilNodeIsAsync(NodeState state, CancellationToken ct) => _server.UntilAsync(
-        async token => (await _server.Api.NodesAsync(token)).Items.SingleOrDefault()?.State == state, Eventually.Patience, $"the node is {state}", ct);
+        async token => (await _server.Api.NodesAsync(token)).Items.SingleOrDefault()?.State == state, Eventually.WaitTimeout, $"the node is {state}", ct);
 }

@@ -21,10 +21,10 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         var reason = $"port {port}/tcp of node here is in use by process Gantry.ClusterT (pid {Environment.ProcessId}) on 127.0.0.1:{port}";
 
         var id = Assert.NotNull((await _server.Api.DeployAsync(stack, Composes.Web(port, replicas: 1), ct)).DeploymentId);
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.Patience, "its task serves", ct);
+        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "its task serves", ct);
         await _server.UntilAsync(
             async token => (await _server.Api.DeploymentAsync(id, token)).Services.Any(s => s.Blocked == reason),
-            Eventually.Patience, reason, ct);
+            Eventually.WaitTimeout, reason, ct);
 
         Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(id, ct)).State);
         Assert.Equal(("updating", reason), (await _server.Api.ServicesAsync(stack, ct)) is [var service] ? (service.State, service.Blocked) : default);
@@ -33,7 +33,7 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         await AssertReachesAsync(foreign, port, ct);
 
         foreign.Stop();
-        var ended = await _server.WaitForDeploymentAsync(id, Eventually.Patience, ct);
+        var ended = await _server.WaitForDeploymentAsync(id, Eventually.WaitTimeout, ct);
         await using var caller = new PortCaller(port);
         await caller.UntilAnsweredAsync(3, ct);
 

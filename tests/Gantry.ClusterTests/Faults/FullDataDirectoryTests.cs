@@ -38,7 +38,7 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
         disk.Free();
         await server.UntilAsync(
             async token => await server.IsInServiceAsync(stack, token) && (await server.Cluster.RunningAsync(stack, token)).Count == 2,
-            Eventually.Patience, "the one that died is replaced", ct);
+            Eventually.WaitTimeout, "the one that died is replaced", ct);
         await server.DeployAndWaitAsync(RandomStack.Named("later"), Composes.Sleeper(), ct);
         Assert.Contains(before[1], await server.Cluster.RunningAsync(stack, ct));
         Assert.All((await server.Api.SystemAsync(ct)).Checks, c => Assert.Null(c.Problem));

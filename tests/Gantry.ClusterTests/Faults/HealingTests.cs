@@ -26,7 +26,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
         await _server.UntilAsync(
             async token => (await _server.Api.TasksAsync(stack, all: false, token)) is { Count: 3 } tasks
                 && tasks.All(t => t.InService && t.Id.ToString() != victim.TaskId),
-            Eventually.Patience, "the killed replica is replaced", ct);
+            Eventually.WaitTimeout, "the killed replica is replaced", ct);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
 
         await _server.UntilAsync(
             async token => (await _server.Cluster.RunningAsync(stack, token)) is [var next] && next.TaskId != victim.TaskId,
-            Eventually.Patience, "another task runs", ct);
+            Eventually.WaitTimeout, "another task runs", ct);
 
         // It was killed before it was removed, and which of both was seen first is chance.
         var gone = await _server.TaskAsync(stack, t => t.Id.ToString() == victim.TaskId && t.Observed.IsContainerGone, ct);
@@ -59,7 +59,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
             async token => (await _server.Api.TasksAsync(stack, all: true, token)).Where(t => t.Observed.FinishedAt is not null).OrderBy(t => t.CreatedAt).ToList() is { Count: >= 4 } ended
                 ? ended
                 : null,
-            Eventually.Patience, () => _server.StoryAsync("it was started four times"), ct);
+            Eventually.WaitTimeout, () => _server.StoryAsync("it was started four times"), ct);
 
         Assert.All(runs, run => Assert.Equal(7, run.Observed.ExitCode));
         var pauses = runs.Zip(runs.Skip(1), (ended, next) => (next.Observed.StartedAt - ended.Observed.FinishedAt)!.Value.TotalSeconds).ToList();
@@ -113,7 +113,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
         var answer = await _server.Api.DeployAsync(stack, compose, ct);
         var refused = await _server.TaskAsync(stack, t => t.State == "failed", ct);
         foreign.Stop();
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.Patience, "the port is taken once it is free", ct);
+        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "the port is taken once it is free", ct);
         await using var caller = new PortCaller(port);
         await caller.UntilAnsweredAsync(1, ct);
 

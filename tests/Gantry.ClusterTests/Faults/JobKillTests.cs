@@ -75,7 +75,7 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
             async token => await _server.Api.RunsAsync($"{stack}_count", token) is [{ HasFinished: true }] && (await _server.Api.RunsAsync($"{stack}_tick", token)).Any(r => r.HasFinished),
             TimeSpan.FromMinutes(3), "the job is done, and the schedule was due", ct);
         (await new GantryCommand(notes.FullName).RunAsync(ct, "--host", $"unix://{_server.SocketPath}", "cron", "suspend", $"{stack}_tick")).Expect(0);
-        await _server.UntilAsync(async token => (await _server.Api.RunsAsync($"{stack}_tick", token)).All(r => r.HasFinished), Eventually.Patience, "no run is under way", ct);
+        await _server.UntilAsync(async token => (await _server.Api.RunsAsync($"{stack}_tick", token)).All(r => r.HasFinished), Eventually.WaitTimeout, "no run is under way", ct);
 
         var counted = await File.ReadAllLinesAsync(Path.Combine(notes.FullName, "count"), ct);
         Assert.Equal(Enumerable.Range(1, completions), counted.Select(int.Parse).Order());

@@ -9,7 +9,7 @@ namespace Gantry.ClusterTests.Faults;
 /// </summary>
 public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : IClassFixture<SharedServer>
 {
-    private static readonly TimeSpan OrphansGoneWithin = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan OrphansGoneTimeout = TimeSpan.FromSeconds(60);
 
     private static readonly string Steady = RandomStack.Named("steady");
 
@@ -42,7 +42,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         // What a failed case has left must not fail this one.
         await AssertNothingStaysAsync(ct);
         await _server.Api.DeployAsync(Steady, Composes.Sleeper(replicas: 2), ct);
-        await _server.UntilAsync(token => _server.IsInServiceAsync(Steady, token), Eventually.Patience, "steady is in service", ct);
+        await _server.UntilAsync(token => _server.IsInServiceAsync(Steady, token), Eventually.WaitTimeout, "steady is in service", ct);
         var steady = await _server.Cluster.StartsAsync(Steady, ct);
         await using var foreign = await ForeignThings.MakeAsync(engine, ct);
         await using var sampler = new InvariantSampler(
@@ -54,7 +54,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         await stream.RunUntilAsync(() => _server.HasExited, ct);
         await _server.StartAgainAsync(ct);
 
-        await _server.UntilAsync(token => stream.IsKeptAsync(_server, token), Eventually.Patience, $"after {failpoint} all is as acknowledged: {stream.Words}", ct);
+        await _server.UntilAsync(token => stream.IsKeptAsync(_server, token), Eventually.WaitTimeout, $"after {failpoint} all is as acknowledged: {stream.Words}", ct);
         Assert.Equal(steady, await _server.Cluster.StartsAsync(Steady, ct));
         await AssertNothingStaysAsync(ct);
         await sampler.AssertHeldAsync();
@@ -70,6 +70,6 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
             async token => (await _server.Cluster.ContainersAsync(token)).All(c => c.Stack == Steady)
                 && (await _server.Cluster.NetworksAsync(token)).All(n => n == $"{Steady}_default")
                 && (await _server.Api.StacksAsync(token)).Items.All(s => s.Name == Steady),
-            OrphansGoneWithin, "nothing of the removed stacks is left", ct);
+            OrphansGoneTimeout, "nothing of the removed stacks is left", ct);
     }
 }

@@ -45,7 +45,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         Assert.Equal("1000\n", (await deployer.RunAsync(Ct, "exec", $"{stack}_web", "id", "-u")).Expect(0).Output);
         var refused = await deployer.RunAsync(Ct, asRoot);
         Assert.True(refused is { ExitCode: not 0, Output: "" } && refused.Errors.Contains("--allow-add 'user=root'", StringComparison.Ordinal), refused.Output + refused.Errors);
-        await server.UntilAsync(async ct => (await server.Api.GetTextAsync("/v1/events?type=request.refused", ct)).Contains("/exec", StringComparison.Ordinal), Eventually.Patience, "the attempt is on record", Ct);
+        await server.UntilAsync(async ct => (await server.Api.GetTextAsync("/v1/events?type=request.refused", ct)).Contains("/exec", StringComparison.Ordinal), Eventually.WaitTimeout, "the attempt is on record", Ct);
         Assert.Contains("--allow-add 'user=root'", (await deployer.RunAsync(Ct, "exec", $"{stack}_old", "id", "-u")).Errors, StringComparison.Ordinal);
         Assert.Equal("0\n", (await admin.RunAsync(Ct, asRoot)).Expect(0).Output);
     }
@@ -65,7 +65,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
 
         await server.DeployAndWaitAsync(stack, $"services: {{web: {{{Web}, volumes: ['v:/v']}}}}\nvolumes: {{v: {{name: {volume}}}}}", Ct);
         await server.Api.DeployAsync(stack, $"services: {{web: {{{Web}, container_name: {container}, networks: [n]}}}}\nnetworks: {{n: {{name: {network}}}}}", Ct);
-        await server.UntilAsync(async ct => (await server.Api.TasksAsync(stack, all: true, ct)).Any(t => t.State == "failed"), Eventually.Patience, "the node refuses the network", Ct);
+        await server.UntilAsync(async ct => (await server.Api.TasksAsync(stack, all: true, ct)).Any(t => t.State == "failed"), Eventually.WaitTimeout, "the node refuses the network", Ct);
         (await GetAdmin(server).RunAsync(Ct, "stack", "rm", stack, "--volumes", "--yes")).Expect(0);
         foreach (var (path, method, query, name) in
             from path in paths

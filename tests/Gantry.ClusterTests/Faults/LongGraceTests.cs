@@ -18,10 +18,10 @@ public sealed class LongGraceTests(LocalEngine engine)
 
         var asked = TimeProvider.System.GetUtcNow();
         await server.Api.ScaleAsync($"{stack}_main", 0, ct);
-        await server.UntilAsync(token => HasBeenAskedAsync(container.Id, token), Eventually.Patience, "the stop signal has come", ct);
+        await server.UntilAsync(token => HasBeenAskedAsync(container.Id, token), Eventually.WaitTimeout, "the stop signal has come", ct);
         await server.KillAsync(ct);
         await server.StartAgainAsync(ct);
-        await server.UntilAsync(async token => !(await server.Cluster.InspectAsync(container.Id, token)).State.Running, Eventually.Patience, "it ends", ct);
+        await server.UntilAsync(async token => !(await server.Cluster.InspectAsync(container.Id, token)).State.Running, Eventually.WaitTimeout, "it ends", ct);
 
         var took = (await server.Cluster.InspectAsync(container.Id, ct)).State.FinishedAt - asked;
         Assert.True(took > Grace - TimeSpan.FromSeconds(0.5), $"It was killed after {took.TotalSeconds:0.0} s.");

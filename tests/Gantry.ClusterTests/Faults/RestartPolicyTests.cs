@@ -38,7 +38,7 @@ public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<Shar
 
         await Server.UntilAsync(
             async ct => (await http.GetStringAsync(new Uri(Server.Telemetry, "/metrics"), ct)).Contains("gantry_tasks{state=\"crash loop\"} 1", StringComparison.Ordinal),
-            Eventually.Patience, "the metrics count a crash loop", Ct);
+            Eventually.WaitTimeout, "the metrics count a crash loop", Ct);
 
         string[][] commands = [["ps", project.Name], ["stack", "ls"], ["explain", $"{project.Name}_main"]];
         foreach (var command in commands)

@@ -83,7 +83,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
         await server.KillAsync(ct);
         await caller.UntilAnsweredAsync(10, ct);
         await server.StartAgainAsync(ct);
-        await server.UntilAsync(token => server.IsInServiceAsync(stack, token), Eventually.Patience, "web runs after the restart", ct);
+        await server.UntilAsync(token => server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "web runs after the restart", ct);
         await caller.UntilAnsweredAsync(20, ct);
 
         Assert.Equal(before, await server.Cluster.StartsAsync(stack, ct));
@@ -98,12 +98,12 @@ public sealed class StartAndStopTests(LocalEngine engine)
         await using var server = await ServerProcess.StartAsync(engine, ct);
         await server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
         var asker = (await server.Cluster.RunningAsync(stack, ct))[0];
-        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.Patience, "the name 'main' resolves at first", ct);
+        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.WaitTimeout, "the name 'main' resolves at first", ct);
 
         await server.KillAsync(ct);
         await server.StartAgainAsync(ct);
 
-        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.Patience, "the name 'main' resolves again", ct);
+        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.WaitTimeout, "the name 'main' resolves again", ct);
     }
 
     private static async Task<bool> ResolvesAsync(string container, CancellationToken ct)

@@ -41,7 +41,7 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
                 kept = (await _api.ServicesAsync(_stack, token)).Select(s => s.Spec.Container.Environment.GetValueOrDefault("TAG")).SingleOrDefault();
                 return kept is not null && _possible.Contains(kept);
             },
-            Eventually.Patience, () => Task.FromResult($"after {Count} acknowledged changes it is {string.Join(" or ", _possible)} that must be kept, not {kept ?? "nothing"}"), ct);
+            Eventually.WaitTimeout, () => Task.FromResult($"after {Count} acknowledged changes it is {string.Join(" or ", _possible)} that must be kept, not {kept ?? "nothing"}"), ct);
         await _api.TryRemoveAsync(_stack, ct);
     }
 

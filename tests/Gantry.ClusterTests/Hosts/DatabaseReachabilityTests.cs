@@ -51,7 +51,7 @@ public sealed class DatabaseReachabilityTests
         await AssertReachableAsync();
 
         worker.StartAgain();
-        await cluster.UntilReadyAsync(Eventually.Patience, Ct);
+        await cluster.UntilReadyAsync(Eventually.WaitTimeout, Ct);
         await AssertReachableAsync();
 
         async Task AssertReachableAsync()
@@ -64,6 +64,6 @@ public sealed class DatabaseReachabilityTests
         async Task<string> RunAsync(params string[] args) => (await cluster.GantryAsync(Ct, args)).Expect(0).Output;
 
         Task WaitAsync(Func<Task<bool>> condition, string claim) =>
-            Eventually.HoldsAsync(_ => condition(), Eventually.Patience, () => cluster.StoryAsync(claim), Ct);
+            Eventually.HoldsAsync(_ => condition(), Eventually.WaitTimeout, () => cluster.StoryAsync(claim), Ct);
     }
 }

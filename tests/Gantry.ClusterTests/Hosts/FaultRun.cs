@@ -15,8 +15,8 @@ internal sealed class FaultRun : IAsyncDisposable
     /// <summary>A volume without a name. Below <c>/tmp</c> it goes with its container, and does not keep the replica on its node.</summary>
     private const string Scratch = "\n    volumes: [/tmp/scratch]";
 
-    private static readonly TimeSpan OrphansGoneWithin = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan ForgivenWithin = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan OrphansGoneTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ForgivenTimeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan Steady = TimeSpan.FromSeconds(LongRun.IsAsked ? 30 : 15);
 
     private readonly OneShots _once = new();
@@ -117,14 +117,14 @@ internal sealed class FaultRun : IAsyncDisposable
     {
         await Eventually.HoldsAsync(
             _ => Task.FromResult(Elsewhere() is var slots && _lost.All(slots.Contains)),
-            Eventually.Patience, () => Cluster.StoryAsync($"{string.Join(", ", _lost.Except(Elsewhere()))} of {Machine.Name} run on others"), ct);
+            Eventually.WaitTimeout, () => Cluster.StoryAsync($"{string.Join(", ", _lost.Except(Elsewhere()))} of {Machine.Name} run on others"), ct);
         TestContext.Current.SendDiagnosticMessage($"{TestContext.Current.TestMethod?.MethodName}: replaced after {Seconds(Elapsed)} s");
 
         HashSet<string> Elsewhere() => [.. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(m => m.Engine.Running()).Select(c => c.Slot)];
     }
 
     public Task<TimeSpan> UntilNodeAsync(Predicate<NodeState> state, string claim, CancellationToken ct) => Eventually.HoldsAsync(
-        async token => await Cluster.NodesAsync(token) is { } nodes && nodes.TryGetValue(Machine.Name, out var now) && state(now), Eventually.Patience, () => Cluster.StoryAsync(claim), ct);
+        async token => await Cluster.NodesAsync(token) is { } nodes && nodes.TryGetValue(Machine.Name, out var now) && state(now), Eventually.WaitTimeout, () => Cluster.StoryAsync(claim), ct);
 
     /// <summary>The fault is over: everything must be right soon.</summary>
     public async Task SettleAsync(CancellationToken ct)
@@ -132,11 +132,11 @@ internal sealed class FaultRun : IAsyncDisposable
         _healedAt = TimeProvider.System.GetTimestamp();
         await Eventually.HoldsAsync(
             async token => Running().SequenceEqual(_slots) && await IsAsStoredAsync(token),
-            Eventually.Patience, () => Cluster.StoryAsync($"every slot runs once, where the server says"), ct);
+            Eventually.WaitTimeout, () => Cluster.StoryAsync($"every slot runs once, where the server says"), ct);
         TestContext.Current.SendDiagnosticMessage($"{TestContext.Current.TestMethod?.MethodName}: right {Seconds(TimeProvider.System.GetElapsedTime(_healedAt))} s after the healing");
         Sampler.AtMost = 1;
         Sampler.Needed = _slots;
-        await Cluster.UntilReadyAsync(Eventually.Patience, ct);
+        await Cluster.UntilReadyAsync(Eventually.WaitTimeout, ct);
         await _once.AssertRanOnceAsync(ct);
     }
 
@@ -155,7 +155,7 @@ internal sealed class FaultRun : IAsyncDisposable
         await Writes.AssertKeptAsync(ct);
         await _once.AssertRanOnceAsync(ct);
         await AssertForeignAsync(ct);
-        await Eventually.HoldsAsync(HasNoOrphansAsync, OrphansGoneWithin, () => Cluster.StoryAsync("no engine has anything of the cluster that the server does not know"), ct);
+        await Eventually.HoldsAsync(HasNoOrphansAsync, OrphansGoneTimeout, () => Cluster.StoryAsync("no engine has anything of the cluster that the server does not know"), ct);
     }
 
     /// <summary>Fails when a slot was begun anew more often since the fault. A successor that stood down before it began is none.</summary>
@@ -171,7 +171,7 @@ internal sealed class FaultRun : IAsyncDisposable
     {
         foreach (var stack in new[] { _stack, _once.Stack })
             Assert.True((await Cluster.Server.Api.TryRemoveAsync(stack, ct)).IsAccepted);
-        await Eventually.HoldsAsync(_ => Task.FromResult(Cluster.Running().Count == 0), Eventually.Patience, () => Cluster.StoryAsync("the stacks are gone"), ct);
+        await Eventually.HoldsAsync(_ => Task.FromResult(Cluster.Running().Count == 0), Eventually.WaitTimeout, () => Cluster.StoryAsync("the stacks are gone"), ct);
     }
 
     public async ValueTask DisposeAsync()
@@ -190,7 +190,7 @@ internal sealed class FaultRun : IAsyncDisposable
         // One that was lost several times gets new tasks later and later.
         await Eventually.HoldsAsync(
             async token => (await Cluster.Server.Api.NodesAsync(token)).Items.All(n => n.Problem is null),
-            ForgivenWithin, () => Cluster.StoryAsync("all nodes take tasks"), ct);
+            ForgivenTimeout, () => Cluster.StoryAsync("all nodes take tasks"), ct);
         await Cluster.Server.DeployAndWaitAsync(_stack, Composes.Sleeper(Replicas) + Scratch, ct);
         foreach (var (machine, things) in _foreign)
         {

@@ -27,7 +27,7 @@ public sealed class FirewallReloadTests
 
         await machine.Network.RunAsync(ct, "sh", "-c", "iptables -P FORWARD ACCEPT; iptables -F; iptables -t nat -F; nft flush ruleset");
 
-        await Eventually.HoldsAsync(async _ => await ReachesAsync("web", LabSwitch.GetAddress(254)), Eventually.Patience, () => cluster.StoryAsync("a container reaches a neighbour of its node"), ct);
+        await Eventually.HoldsAsync(async _ => await ReachesAsync("web", LabSwitch.GetAddress(254)), Eventually.WaitTimeout, () => cluster.StoryAsync("a container reaches a neighbour of its node"), ct);
         Assert.Contains("root", await cluster.Lab.Switch.RunAsync(ct, "busybox", "wget", "-q", "-O", "-", $"http://{machine.Address}:8080/passwd"), StringComparison.Ordinal);
         Assert.False(await ReachesAsync("stranger", web));
 

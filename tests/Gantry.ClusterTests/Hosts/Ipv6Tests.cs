@@ -59,7 +59,7 @@ public sealed class Ipv6Tests
 
         (await cluster.GantryAsync(Ct, "cluster", "update", "--mesh", "off")).Expect(0);
         await Eventually.HoldsAsync(
-            async ct => !(await machines[1].Network.RunAsync(ct, "ip", "-br", "link")).Contains("gantry", StringComparison.Ordinal), Eventually.Patience, () => cluster.StoryAsync("WireGuard is gone"), Ct);
+            async ct => !(await machines[1].Network.RunAsync(ct, "ip", "-br", "link")).Contains("gantry", StringComparison.Ordinal), Eventually.WaitTimeout, () => cluster.StoryAsync("WireGuard is gone"), Ct);
         await UntilAllIsReachedAsync(cluster);
         (await cluster.GantryAsync(Ct, "network", "check")).Expect(0);
 
@@ -75,9 +75,9 @@ public sealed class Ipv6Tests
         foreach (var machine in cluster.Lab.Machines)
         {
             foreach (var service in (string[])["web", "db"])
-                await Eventually.HoldsAsync(async _ => (problem = await GetProblemAsync(machine, service)) is null, Eventually.Patience, () => cluster.StoryAsync($"{machine.Name}: {problem}"), Ct);
+                await Eventually.HoldsAsync(async _ => (problem = await GetProblemAsync(machine, service)) is null, Eventually.WaitTimeout, () => cluster.StoryAsync($"{machine.Name}: {problem}"), Ct);
             Assert.Equal([Fixed], await GetAddressesAsync(machine, "tasks.fixed"));
-            await Eventually.HoldsAsync(async _ => await RequestAsync(machine, "client", Fixed) != "", Eventually.Patience, () => cluster.StoryAsync($"{machine.Name} reaches {Fixed}"), Ct);
+            await Eventually.HoldsAsync(async _ => await RequestAsync(machine, "client", Fixed) != "", Eventually.WaitTimeout, () => cluster.StoryAsync($"{machine.Name} reaches {Fixed}"), Ct);
         }
     }
 

@@ -12,7 +12,7 @@ internal sealed class LabCluster : IAsyncDisposable
     private const int Port = 4000;
 
     // Twelve debug builds compile themselves at once where three clusters start beside each other.
-    private static readonly TimeSpan JoinedWithin = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan JoinedTimeout = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-home-");
     private readonly List<string> _secretFolders = [];
@@ -40,7 +40,7 @@ internal sealed class LabCluster : IAsyncDisposable
             await cluster.StartServerAsync(variables ?? new Dictionary<string, string>(), ct);
             if (workers > 0)
                 await cluster.JoinAsync(ct);
-            await cluster.UntilReadyAsync(JoinedWithin, ct);
+            await cluster.UntilReadyAsync(JoinedTimeout, ct);
             return cluster;
         }
         catch
@@ -126,7 +126,7 @@ internal sealed class LabCluster : IAsyncDisposable
             await machine.KillEngineAsync(ct);
             await machine.BootEngineAsync(ct);
         }));
-        await UntilReadyAsync(3 * Eventually.Patience, ct);
+        await UntilReadyAsync(3 * Eventually.WaitTimeout, ct);
     }
 
     public async ValueTask DisposeAsync()

@@ -5,7 +5,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// <summary>A server alone on a machine of a lab.</summary>
 public sealed class LabClusterTests
 {
-    private static readonly TimeSpan BackWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan BackTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_machine_that_loses_its_power_has_all_that_was_deployed_when_it_is_back()
@@ -28,7 +28,7 @@ public sealed class LabClusterTests
         await cluster.Server.StartAgainAsync(ct);
 
         await cluster.Server.UntilAsync(
-            async token => cluster.Running() is { Count: 3 } && await cluster.Server.IsInServiceAsync(stack, token), BackWithin, "all three run again", ct);
+            async token => cluster.Running() is { Count: 3 } && await cluster.Server.IsInServiceAsync(stack, token), BackTimeout, "all three run again", ct);
         Assert.Empty(cluster.Running().Select(c => c.TaskId).Intersect(before.Select(c => c.TaskId)));
         await sampler.AssertHeldAsync();
     }

@@ -5,7 +5,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// <summary>A machine of a lab: its own network with a cable to the switch, and its own engine. Files, clock and hostname are those of this machine.</summary>
 internal sealed class LabMachine : IAsyncDisposable
 {
-    private static readonly TimeSpan LongestEnd = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxEnd = TimeSpan.FromSeconds(60);
 
     private readonly LabSwitch _switch;
     private bool _isOn = true;
@@ -96,7 +96,7 @@ internal sealed class LabMachine : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var deadline = new CancellationTokenSource(LongestEnd);
+        using var deadline = new CancellationTokenSource(MaxEnd);
         try
         {
             await HostProcesses.EndAsync(() => [.. Network.Processes.Union(Engine.Processes)], deadline.Token);

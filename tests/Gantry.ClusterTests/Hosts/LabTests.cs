@@ -11,7 +11,7 @@ namespace Gantry.ClusterTests.Hosts;
 [Collection(nameof(Alone))]
 public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLifetime
 {
-    private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     private LabMachine One => lab.Machines[0];
     private LabMachine Two => lab.Machines[1];
@@ -104,7 +104,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         var others = Enumerable.Range(0, 8).Select(_ => Process.Start("unshare", ["--mount", "sleep", "60"])).ToList();
         await Eventually.HoldsAsync(
             _ => Task.FromResult(others.All(o => HostProcesses.GetNamespace("mnt", o.Id) != HostProcesses.GetNamespace("mnt", Environment.ProcessId))),
-            Eventually.Patience, () => Task.FromResult("each has mounts of its own"), ct);
+            Eventually.WaitTimeout, () => Task.FromResult("each has mounts of its own"), ct);
 
         await One.KillEngineAsync(ct);
 
@@ -127,7 +127,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         Two.Engine.Freeze();
         try
         {
-            await Assert.ThrowsAsync<TimeoutException>(() => http.GetAsync("http://engine/_ping", ct).WaitAsync(ConnectWithin, TimeProvider.System, ct));
+            await Assert.ThrowsAsync<TimeoutException>(() => http.GetAsync("http://engine/_ping", ct).WaitAsync(ConnectTimeout, TimeProvider.System, ct));
             Assert.Equal([container], Two.Engine.Running().Select(c => c.Id));
         }
         finally
@@ -215,7 +215,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     private static async Task UntilReachesAsync(LabMachine from, LabMachine to, CancellationToken ct) => await Eventually.HoldsAsync(
-        _ => ReachesAsync(from, to), Eventually.Patience, () => Task.FromResult($"{from.Name} reaches {to.Name}"), ct);
+        _ => ReachesAsync(from, to), Eventually.WaitTimeout, () => Task.FromResult($"{from.Name} reaches {to.Name}"), ct);
 
     private static async Task<bool> ReachesAsync(LabMachine from, LabMachine to)
     {
@@ -226,7 +226,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         listener.Bind(new IPEndPoint(IPAddress.Any, 0));
         listener.Listen();
         using var caller = NetworkNamespace.Open($"/run/netns/{from.Network.Name}", SocketType.Stream, ProtocolType.Tcp);
-        using var deadline = new CancellationTokenSource(ConnectWithin, TimeProvider.System);
+        using var deadline = new CancellationTokenSource(ConnectTimeout, TimeProvider.System);
         try
         {
             await caller.ConnectAsync(IPAddress.Parse(to.Address), ((IPEndPoint)listener.LocalEndPoint!).Port, deadline.Token);

@@ -100,10 +100,10 @@ public sealed class MeshTests
         // What others change is put right again, within five seconds.
         var table = await machines[1].Network.RunAsync(Ct, "sh", "-c", "table=$(nft list tables | grep -o 'gantry_.*'); nft delete table ip $table && echo $table");
         await Eventually.HoldsAsync(
-            async ct => (await machines[1].Network.RunAsync(ct, "nft", "list", "tables", "ip")).Contains(table, StringComparison.Ordinal), Eventually.Patience, () => cluster.StoryAsync("the table is back"), Ct);
+            async ct => (await machines[1].Network.RunAsync(ct, "nft", "list", "tables", "ip")).Contains(table, StringComparison.Ordinal), Eventually.WaitTimeout, () => cluster.StoryAsync("the table is back"), Ct);
         await Eventually.HoldsAsync(
             async ct => (await cluster.GantryAsync(ct, "network", "check")).ExitCode == 0 && (await cluster.GantryAsync(ct, "events")).Output.Contains("node.rules_repaired", StringComparison.Ordinal),
-            Eventually.Patience,
+            Eventually.WaitTimeout,
             () => cluster.StoryAsync("the packet rules are repaired"),
             Ct);
 
@@ -111,13 +111,13 @@ public sealed class MeshTests
         var events = await RepairsAsync();
         await machines[1].Network.RunAsync(Ct, "sh", "-c", $"link={MeshLink}; wg set $link peer $(wg show $link peers | head -n 1) remove");
         await Eventually.HoldsAsync(
-            async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2", Eventually.Patience, () => cluster.StoryAsync("the mesh is repaired"), Ct);
-        await Eventually.HoldsAsync(async _ => await RepairsAsync() > events, Eventually.Patience, () => cluster.StoryAsync("an event tells of the repair"), Ct);
+            async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2", Eventually.WaitTimeout, () => cluster.StoryAsync("the mesh is repaired"), Ct);
+        await Eventually.HoldsAsync(async _ => await RepairsAsync() > events, Eventually.WaitTimeout, () => cluster.StoryAsync("an event tells of the repair"), Ct);
 
         // Without a virtual address, the name is that of the replicas.
         await cluster.Server.DeployAndWaitAsync(shop, Shop.Replace("{mode: global}", "{mode: global, endpoint_mode: dnsrr}", StringComparison.Ordinal), Ct);
         await Eventually.HoldsAsync(
-            async ct => (await GetAddressesAsync(machines[1], shop, "web")).Count == machines.Count, Eventually.Patience, () => cluster.StoryAsync("the name resolves to all replicas"), Ct);
+            async ct => (await GetAddressesAsync(machines[1], shop, "web")).Count == machines.Count, Eventually.WaitTimeout, () => cluster.StoryAsync("the name resolves to all replicas"), Ct);
         await cluster.Server.DeployAndWaitAsync(RandomStack.Named("peers"), Peers, Ct);
 
         async Task<int> RepairsAsync() => (await cluster.GantryAsync(Ct, "events")).Output.Split("node.rules_repaired").Length;
@@ -175,8 +175,8 @@ public sealed class MeshTests
         await worker.Machine.Network.RunAsync(Ct, "sh", "-c", $"way=$(ip route show default); ip -4 address flush dev eth0; ip address add {moved}/24 dev eth0; ip route add $way");
 
         await Eventually.HoldsAsync(
-            async ct => (await cluster.Server.Api.NodesAsync(ct)).Items.Any(n => n.Address == moved), Eventually.Patience, () => cluster.StoryAsync($"a node has the address {moved}"), Ct);
-        await Eventually.HoldsAsync(AreAllReachedAsync, Eventually.Patience, () => cluster.StoryAsync("both replicas answer"), Ct);
+            async ct => (await cluster.Server.Api.NodesAsync(ct)).Items.Any(n => n.Address == moved), Eventually.WaitTimeout, () => cluster.StoryAsync($"a node has the address {moved}"), Ct);
+        await Eventually.HoldsAsync(AreAllReachedAsync, Eventually.WaitTimeout, () => cluster.StoryAsync("both replicas answer"), Ct);
 
         async Task<bool> AreAllReachedAsync(CancellationToken ct) =>
             await GetAddressesAsync(first, stack, "tasks.web") is { Count: 2 } both && both.SequenceEqual(await Task.WhenAll(both.Select(a => RequestAsync(first, stack, a))));
@@ -196,7 +196,7 @@ public sealed class MeshTests
         await first.Network.RunAsync(Ct, "ip", "route", "add", behind.Address, "dev", "eth0", "mtu", "1400");
         await cluster.Server.DeployAndWaitAsync(stack, Shop, Ct);
         var addresses = await GetAddressesAsync(behind, stack, "tasks.web");
-        await Eventually.HoldsAsync(async _ => addresses.SequenceEqual(await Task.WhenAll(addresses.Select(a => RequestAsync(behind, stack, a)))), Eventually.Patience, () => cluster.StoryAsync("both replicas answer"), Ct);
+        await Eventually.HoldsAsync(async _ => addresses.SequenceEqual(await Task.WhenAll(addresses.Select(a => RequestAsync(behind, stack, a)))), Eventually.WaitTimeout, () => cluster.StoryAsync("both replicas answer"), Ct);
 
         // A subnet of its own gives each node further addresses, which the other one has to allow.
         await cluster.Server.DeployAndWaitAsync(RandomStack.Named("own"), $"{Stranger}\n{WithSubnet}", Ct);
@@ -204,7 +204,7 @@ public sealed class MeshTests
         Assert.Contains($"{behind.Address}:40000", await first.Network.RunAsync(Ct, "sh", "-c", $"wg show {MeshLink} endpoints"), StringComparison.Ordinal);
         await Eventually.HoldsAsync(
             async ct => (await cluster.GantryAsync(ct, "network", "mesh")).Output.Split('\n').Any(l => l.Contains($"{behind.Address}:40000", StringComparison.Ordinal) && l.Contains("1320", StringComparison.Ordinal)),
-            Eventually.Patience,
+            Eventually.WaitTimeout,
             () => cluster.StoryAsync("the mesh has the endpoint behind the router, and the MTU of the path"),
             Ct);
 
@@ -236,9 +236,9 @@ public sealed class MeshTests
             using var client = NetworkNamespace.Open($"/run/netns/{cluster.Lab.Switch.Neighbour.Name}", SocketType.Dgram, ProtocolType.Udp);
             await client.ConnectAsync(IPAddress.Parse(machine.Address), 8053, Ct);
             await client.SendAsync("question"u8.ToArray(), Ct);
-            var asked = await server.ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0), Ct).AsTask().WaitAsync(Eventually.Patience, Ct);
+            var asked = await server.ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0), Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct);
             await server.SendToAsync("answer"u8.ToArray(), asked.RemoteEndPoint, Ct);
-            Assert.Equal("answer", Encoding.ASCII.GetString(buffer, 0, await client.ReceiveAsync(buffer, Ct).AsTask().WaitAsync(Eventually.Patience, Ct)));
+            Assert.Equal("answer", Encoding.ASCII.GetString(buffer, 0, await client.ReceiveAsync(buffer, Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct)));
         }
     }
 

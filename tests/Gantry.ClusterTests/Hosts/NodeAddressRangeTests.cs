@@ -33,7 +33,7 @@ public sealed class NodeAddressRangeTests
         await cluster.Server.StartAgainAsync(Ct);
 
         await cluster.Server.UntilAsync(
-            _ => Task.FromResult(cluster.Running().Except(before).Any()), Eventually.Patience, "a task is replaced", Ct);
+            _ => Task.FromResult(cluster.Running().Except(before).Any()), Eventually.WaitTimeout, "a task is replaced", Ct);
         await WaitUntilAllReachEachOtherAsync(cluster);
     }
 
@@ -55,7 +55,7 @@ public sealed class NodeAddressRangeTests
             await Eventually.HoldsAsync(
                 async ct => machine.Engine.Running() is [var container]
                     && (await cluster.GantryAsync(ct, "exec", container.TaskId, "sh", "-c", script)).Output.Trim() == string.Join('\n', others),
-                2 * Eventually.Patience,
+                2 * Eventually.WaitTimeout,
                 () => cluster.StoryAsync($"the container on {machine.Name} reaches all others"),
                 Ct);
         }

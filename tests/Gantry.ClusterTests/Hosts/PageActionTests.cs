@@ -174,7 +174,7 @@ public sealed class PageActionTests
         await GoneAsync(lines.GetByText("GET /products").First);
         await Button("Pause").ClickAsync();
         var (paused, written) = (await Page.GetByText("Paused at").InnerTextAsync(), await WrittenAsync(Ct));
-        await Server.UntilAsync(async token => await WrittenAsync(token) > written + 3, Eventually.Patience, "more lines are written", Ct);
+        await Server.UntilAsync(async token => await WrittenAsync(token) > written + 3, Eventually.WaitTimeout, "more lines are written", Ct);
         Assert.Equal(paused, await Page.GetByText("Paused at").InnerTextAsync());
         var download = await Page.RunAndWaitForDownloadAsync(() => Button("Download").ClickAsync());
         Assert.Equal("shop_web.log", download.SuggestedFilename);
@@ -380,7 +380,7 @@ public sealed class PageActionTests
         await _browser.OpenAsync("");
         await Button("Roll back").ClickAsync();
 
-        await Server.UntilAsync(token => Server.IsInServiceAsync("crashing", token), Eventually.Patience, "the version before runs", Ct);
+        await Server.UntilAsync(token => Server.IsInServiceAsync("crashing", token), Eventually.WaitTimeout, "the version before runs", Ct);
         (await _cluster.GantryAsync(Ct, "stack", "rm", "crashing", "--yes")).Expect(0);
     }
 

@@ -180,7 +180,7 @@ public sealed class PageTests
 
         // A node with the only copy of a volume's data is not removed.
         (await cluster.GantryAsync(Ct, "stack", "rm", "shop", "--volumes", "--yes")).Expect(0);
-        await Eventually.HoldsAsync(async ct => (await cluster.GantryAsync(ct, "node", "rm", "m2", "--dry-run")).ExitCode == 0, Eventually.Patience, () => cluster.StoryAsync("m2 holds nothing"), Ct);
+        await Eventually.HoldsAsync(async ct => (await cluster.GantryAsync(ct, "node", "rm", "m2", "--dry-run")).ExitCode == 0, Eventually.WaitTimeout, () => cluster.StoryAsync("m2 holds nothing"), Ct);
         await browser.OpenAsync("nodes/m2");
         await Button("Remove").ClickAsync();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();

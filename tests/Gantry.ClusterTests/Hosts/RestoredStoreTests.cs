@@ -28,7 +28,7 @@ public sealed class RestoredStoreTests
 
         await server.UntilAsync(
             async token => cluster.Running() is [var only] && !seen.Contains(only.Id) && await server.IsInServiceAsync(stack, token),
-            Eventually.Patience,
+            Eventually.WaitTimeout,
             "a new task has replaced the one that the copy takes for running",
             ct);
         (await cluster.GantryAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);

@@ -16,7 +16,7 @@ internal sealed class SshServer : IAsyncDisposable
         "for folder in /var/lib /var/log /usr/local/bin /run; do mount -t tmpfs tmpfs $folder; done; mkdir /run/sshd; touch /run/docker.sock; "
         + "mount --bind \"$1\" /run/docker.sock; shift; exec \"$@\"";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     private readonly LabMachine _machine;
     private readonly Process _process;
@@ -55,7 +55,7 @@ internal sealed class SshServer : IAsyncDisposable
         await HostTool.RunAsync(ct, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", hostKey);
         var fingerprint = (await HostTool.RunAsync(ct, "ssh-keygen", "-l", "-f", hostKey)).Split(' ')[1];
         var server = new SshServer(machine, home, hostKey) { Fingerprint = fingerprint };
-        await Eventually.HoldsAsync(_ => Task.FromResult(server.Listens()), Patience, () => Task.FromResult("sshd listens"), ct);
+        await Eventually.HoldsAsync(_ => Task.FromResult(server.Listens()), WaitTimeout, () => Task.FromResult("sshd listens"), ct);
         return server;
     }
 

@@ -30,12 +30,12 @@ public sealed class ThreeMachinesTests
         await AssertPortAnswersAsync(from: machines[0], at: machines[1]);
 
         await machines[2].BootEngineAsync(Ct);
-        await cluster.UntilReadyAsync(Eventually.Patience, Ct);
+        await cluster.UntilReadyAsync(Eventually.WaitTimeout, Ct);
         Assert.Equal(Scaled, cluster.Running().Count);
 
         Task<TimeSpan> UntilServedAsync(string claim, Func<bool> isPlaced) => Eventually.HoldsAsync(
             async ct => isPlaced() && (await cluster.Server.Api.ServicesAsync(stack, ct)).Single().InService == Scaled,
-            Eventually.Patience, () => cluster.StoryAsync(claim), Ct);
+            Eventually.WaitTimeout, () => cluster.StoryAsync(claim), Ct);
     }
 
     private static async Task AssertPortAnswersAsync(LabMachine from, LabMachine at) =>

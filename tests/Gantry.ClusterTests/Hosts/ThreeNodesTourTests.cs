@@ -56,7 +56,7 @@ public sealed class ThreeNodesTourTests
         await NextAsync("m3 +Down", isSoon: true);
         await NextAsync(@"^(?=(?:[\s\S]*?m[12] +Running +Running){3})[\s\S]*m3 +Shutdown +Lost", isSoon: true);
         await Machines[2].HealAsync(Ct);
-        await _cluster.UntilReadyAsync(Eventually.Patience, Ct);
+        await _cluster.UntilReadyAsync(Eventually.WaitTimeout, Ct);
         await NextAsync("m1 +m3 ", isSoon: true);
         await NextAsync("", isSoon: true);
         Assert.Empty(commands);

@@ -6,7 +6,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// <summary>A <c>gantry worker</c> on a machine of a lab. It is started again on the same data; who it is and whom it serves is in there.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-worker-");
     private readonly GantryProcess _process;
@@ -63,7 +63,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     public Task<(int ExitCode, TimeSpan After)> TerminateAsync(CancellationToken ct) => _process.TerminateAsync(ct);
 
     /// <returns>The exit code of one that ends by itself.</returns>
-    public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(Patience, ct);
+    public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(WaitTimeout, ct);
 
     public Task FreezeAsync(CancellationToken ct) => _process.FreezeAsync(ct);
 

@@ -94,7 +94,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
         await Cluster.Server.Api.ScaleAsync($"{stack}_web", 3, Ct);
         var (found, _) = await Eventually.FindAsync(
             async ct => await Cluster.Server.Api.TasksAsync(stack, all: true, ct) is var tasks && (tasks.Count(t => t.InService) == 3 || tasks.Any(HasFailed)) ? tasks : null,
-            Eventually.Patience, () => Cluster.StoryAsync("three tasks are in service"), Ct);
+            Eventually.WaitTimeout, () => Cluster.StoryAsync("three tasks are in service"), Ct);
 
         Assert.Empty(found.Where(HasFailed).Select(t => t.Observed.Message));
         Assert.Equal(images, await RunningAsync());

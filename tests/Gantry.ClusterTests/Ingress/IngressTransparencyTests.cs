@@ -58,7 +58,7 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
         await Eventually.HoldsAsync(
             async ct => File.Exists(proxies.AccessLogPath)
                 && (await File.ReadAllTextAsync(proxies.AccessLogPath, ct)).Contains("Connection refused", StringComparison.Ordinal),
-            Eventually.Patience,
+            Eventually.WaitTimeout,
             () => Task.FromResult("the log has the reason"),
             TestContext.Current.CancellationToken);
     }

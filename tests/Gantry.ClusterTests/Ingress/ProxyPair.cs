@@ -79,7 +79,7 @@ public sealed class ProxyPair : IAsyncLifetime
         var run = _service.Run = new ExchangeRun(exchange);
         try
         {
-            await run.SendAsync(_client, proxy, Ct).WaitAsync(Eventually.Patience, Ct);
+            await run.SendAsync(_client, proxy, Ct).WaitAsync(Eventually.WaitTimeout, Ct);
         }
         catch (Exception ex) when (ex is HttpRequestException or IOException or TimeoutException)
         {
@@ -99,7 +99,7 @@ public sealed class ProxyPair : IAsyncLifetime
         var request = $"{exchange.Method} {exchange.Target} HTTP/1.1\r\nHost: {exchange.Host}\r\nAccept-Encoding: br\r\nConnection: close\r\n{rest}";
         await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(request), Ct);
         using var reader = new StreamReader(client.GetStream(), Encoding.Latin1);
-        var lines = (await reader.ReadToEndAsync(Ct).WaitAsync(Eventually.Patience, Ct)).Split("\r\n");
+        var lines = (await reader.ReadToEndAsync(Ct).WaitAsync(Eventually.WaitTimeout, Ct)).Split("\r\n");
         foreach (var status in lines.Where(line => line.StartsWith("HTTP/1.1 ", StringComparison.Ordinal)).Select(line => line.Split(' ')[1]))
             run.Note(status.StartsWith('1') ? "interim status" : "status", status);
         return run.Seen;

@@ -7,7 +7,7 @@ namespace Gantry.ClusterTests.Ingress;
 /// <summary>A proxy on this machine, from its first answer until it is told to end.</summary>
 internal sealed class ProxyProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly Process _process;
@@ -65,7 +65,7 @@ internal sealed class ProxyProcess : IAsyncDisposable
         using var http = new HttpClient();
         for (var since = time.GetTimestamp(); !await AnswersAsync(http, port, host, ct); await Task.Delay(Pause, time, ct))
         {
-            if (!process.HasExited && time.GetElapsedTime(since) < Patience)
+            if (!process.HasExited && time.GetElapsedTime(since) < WaitTimeout)
                 continue;
             await started.DisposeAsync();
             throw new InvalidOperationException($"{program} does not answer.");

@@ -9,7 +9,7 @@ namespace Gantry.ClusterTests.Operations;
 public sealed class CaRotationTests
 {
     private const string SessionLost = "Connection to the manager lost";
-    private static readonly TimeSpan FollowsWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FollowsTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_node_that_was_cut_off_follows_when_it_is_back_and_no_container_is_touched()
@@ -38,15 +38,15 @@ public sealed class CaRotationTests
 
         Assert.Equal(containers, Ids(cluster));
         Assert.Equal(lost, cluster.Workers.Skip(1).Select(Losses));
-        await cluster.UntilReadyAsync(FollowsWithin, ct);
+        await cluster.UntilReadyAsync(FollowsTimeout, ct);
 
         // The token of the first start stays in unit files, and names a CA that was removed.
         await cluster.Workers[1].KillAsync(ct);
         cluster.Workers[1].StartAgainAsAtFirst();
         var told = Losses(cluster.Workers[1]);
         await Eventually.HoldsAsync(
-            _ => Task.FromResult(cluster.Workers[1].Log.Split(" connected to ").Length == 3), FollowsWithin, () => cluster.StoryAsync("the worker is back"), ct);
-        await cluster.UntilReadyAsync(FollowsWithin, ct);
+            _ => Task.FromResult(cluster.Workers[1].Log.Split(" connected to ").Length == 3), FollowsTimeout, () => cluster.StoryAsync("the worker is back"), ct);
+        await cluster.UntilReadyAsync(FollowsTimeout, ct);
         Assert.Equal(containers, Ids(cluster));
         Assert.False(cluster.Workers[1].HasExited, cluster.Workers[1].Log);
         Assert.Equal(told, Losses(cluster.Workers[1]));
@@ -68,14 +68,14 @@ public sealed class CaRotationTests
             cluster.Server.StartToDie(step);
             await Eventually.HoldsAsync(
                 async token => cluster.Server.HasExited || (await GantryAsync(cluster, token, "ca", "rotate", "--detach")).ExitCode == 0,
-                FollowsWithin, () => cluster.StoryAsync($"{step}: the rotation begins"), ct);
+                FollowsTimeout, () => cluster.StoryAsync($"{step}: the rotation begins"), ct);
             await cluster.Server.ExitAsync(ct);
             await cluster.Server.StartAgainAsync(ct);
 
             await UntilOverAsync(cluster, ct);
 
             Assert.True(before != (await CaAsync(cluster, ct)).Fingerprint, step);
-            await cluster.UntilReadyAsync(FollowsWithin, ct);
+            await cluster.UntilReadyAsync(FollowsTimeout, ct);
         }
 
         Assert.Equal(containers, Ids(cluster));
@@ -83,7 +83,7 @@ public sealed class CaRotationTests
     }
 
     private static Task<TimeSpan> UntilOverAsync(LabCluster cluster, CancellationToken ct) => Eventually.HoldsAsync(
-        async token => (await CaAsync(cluster, token)).Rotation is null, FollowsWithin, () => cluster.StoryAsync("the rotation is over"), ct);
+        async token => (await CaAsync(cluster, token)).Rotation is null, FollowsTimeout, () => cluster.StoryAsync("the rotation is over"), ct);
 
     private static async Task<CaItem> CaAsync(LabCluster cluster, CancellationToken ct) =>
         JsonSerializer.Deserialize(await cluster.Server.Api.GetTextAsync("/v1/ca", ct), ApiJsonContext.Default.CaItem)!;

@@ -24,7 +24,7 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
         Assert.False(first.InService, await _server.StoryAsync("It fails and is in service."));
 
         await RunInsideAsync(stack, "mkdir -p /www && touch /www/ok");
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.Patience, "a probe that passes brings it into service", Ct);
+        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "a probe that passes brings it into service", Ct);
 
         await RunInsideAsync(stack, "rm /www/ok");
         var second = await _server.TaskAsync(stack, t => t.Id != first.Id && t.Observed.HealthOutput is not null, Ct);
@@ -34,7 +34,7 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
         Assert.Equal((first.Slot, false), (second.Slot, second.InService));
 
         await RunInsideAsync(stack, "mkdir -p /www && touch /www/ok");
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.Patience, "its successor comes into service", Ct);
+        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "its successor comes into service", Ct);
     }
 
     [Fact]

@@ -19,13 +19,13 @@ public sealed class DrainTests(SharedServer shared) : IClassFixture<SharedServer
         await _server.UntilAsync(
             async token => (await _server.Api.TasksAsync(stack, all: false, token)) is { Count: > 0 } tasks
                 && tasks.Count(t => t.State == "pending" && t.Observed.Message.Contains("drained", StringComparison.Ordinal)) == 2,
-            Eventually.Patience, "both slots wait for a node that is not drained", ct);
+            Eventually.WaitTimeout, "both slots wait for a node that is not drained", ct);
         await _server.UntilAsync(
-            async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 0, Eventually.Patience, "no container runs", ct);
+            async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 0, Eventually.WaitTimeout, "no container runs", ct);
         Assert.Equal(NodeAvailability.Drain, (await _server.Api.NodesAsync(ct)).Items.Single().Availability);
 
         (await UpdateAsync("active", ct)).Expect(0);
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.Patience, "both slots are in service again", ct);
+        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "both slots are in service again", ct);
         var after = await _server.Cluster.RunningAsync(stack, ct);
         Assert.Equal(before.Select(c => c.Slot), after.Select(c => c.Slot));
         Assert.Empty(after.Select(c => c.Id).Intersect(before.Select(c => c.Id)));

@@ -51,7 +51,7 @@ public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer
 
     // The worker tells with a heartbeat what its engine has.
     private Task<TimeSpan> WhenMadeAsync(string stack) => _server.UntilAsync(
-        async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 1, Eventually.Patience, $"{stack} runs", Ct);
+        async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 1, Eventually.WaitTimeout, $"{stack} runs", Ct);
 
     private Task WriteAsync(string stack, string compose) => System.IO.File.WriteAllTextAsync(Path.Combine(_server.Folder, $"{stack}.yaml"), compose, Ct);
 

@@ -24,14 +24,14 @@ public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
         await server.DeployAndWaitAsync(stack, OnNetwork(Composes.Web(port, replicas: 2), _network), Ct);
 
         var asker = (await server.Cluster.RunningAsync(stack, Ct))[0];
-        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.Patience, "the name 'web' resolves", Ct);
+        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.WaitTimeout, "the name 'web' resolves", Ct);
         await using var caller = new PortCaller(port);
         await caller.UntilAnsweredAsync(4, Ct);
 
         await server.KillAsync(Ct);
         await server.StartAgainAsync(Ct);
 
-        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.Patience, "the name 'web' resolves after the restart", Ct);
+        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.WaitTimeout, "the name 'web' resolves after the restart", Ct);
         await caller.UntilAnsweredAsync(20, Ct);
         Assert.True(caller.Failures.Count == 0, await server.StoryAsync($"The published port failed: {string.Join("; ", caller.Failures)}"));
     }

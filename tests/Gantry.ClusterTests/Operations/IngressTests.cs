@@ -54,7 +54,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         var slow = GetAsync("/cgi-bin/slow");
 
         await HostTool.RunAsync(Ct, "kill", "-KILL", $"{killed}");
-        await shared.Process.UntilAsync(_ => Task.FromResult(folder.Keeper is { } next && next != killed), Eventually.Patience, "another keeper runs", Ct);
+        await shared.Process.UntilAsync(_ => Task.FromResult(folder.Keeper is { } next && next != killed), Eventually.WaitTimeout, "another keeper runs", Ct);
 
         await UntilAnsweredAsync("v1");
         Assert.Equal("slow v1", await slow);
@@ -105,7 +105,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await shared.Process.TerminateAsync(Ct);
         await HostTool.RunAsync(Ct, "touch", GantryBinary.Path);
         await shared.Process.StartAgainAsync(Ct);
-        await shared.Process.UntilAsync(_ => Task.FromResult(GetProcess(folder) != old), Eventually.Patience, "another process answers", Ct);
+        await shared.Process.UntilAsync(_ => Task.FromResult(GetProcess(folder) != old), Eventually.WaitTimeout, "another process answers", Ct);
         Assert.Equal("v1", await GetAsync("/"));
         foreach (var container in await shared.Process.Cluster.RunningAsync(_stack, Ct))
             await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "touch", "/go");
@@ -121,7 +121,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "key.pem"), key, Ct);
         (await RunAsync("certificate", "create", _stack, "--cert", "cert.pem", "--key", "key.pem")).Expect(0);
         (await DeployAsync("v1", $"tls: {_stack}, plain_http: serve, health: {{path: /}}, ")).Expect(0);
-        await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", bought, Ct) == "v1", Eventually.Patience, "HTTPS answers", Ct);
+        await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", bought, Ct) == "v1", Eventually.WaitTimeout, "HTTPS answers", Ct);
 
         Assert.Equal(1, (await HostTool.TryRunAsync(Ct, "grep", "-rlaF", key.Split('\n')[2], shared.Process.DataDirectory)).ExitCode);
         Assert.Contains("here", (await RunAsync("ingress", "ls")).Expect(0).Output, StringComparison.Ordinal);
@@ -132,7 +132,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
         (await RunAsync("ingress", "pause", $"{_stack}_web")).Expect(0);
         var config = (await FolderAsync()).Config;
-        await shared.Process.UntilAsync(async ct => (await File.ReadAllTextAsync(config, ct)).Contains("\"isPaused\":true", StringComparison.Ordinal), Eventually.Patience, "the ingress is paused", Ct);
+        await shared.Process.UntilAsync(async ct => (await File.ReadAllTextAsync(config, ct)).Contains("\"isPaused\":true", StringComparison.Ordinal), Eventually.WaitTimeout, "the ingress is paused", Ct);
         var waiting = GetAsync("/?waited");
         Assert.Contains("paused", (await RunAsync("ingress", "routes")).Expect(0).Output, StringComparison.OrdinalIgnoreCase);
         Assert.False(waiting.IsCompleted);
@@ -140,7 +140,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         Assert.Equal("v1", await waiting);
 
         var log = Path.Combine(shared.Process.DataDirectory, "ingress-access.log");
-        await shared.Process.UntilAsync(async ct => File.Exists(log) && (await File.ReadAllTextAsync(log, ct)).Contains($"{_stack}_web", StringComparison.Ordinal), Eventually.Patience, "the requests are logged", Ct);
+        await shared.Process.UntilAsync(async ct => File.Exists(log) && (await File.ReadAllTextAsync(log, ct)).Contains($"{_stack}_web", StringComparison.Ordinal), Eventually.WaitTimeout, "the requests are logged", Ct);
         await UntilCountedAsync("gantry_ingress_requests_total");
         await UntilCountedAsync("gantry_ingress_seconds_total");
         (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
@@ -194,7 +194,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await UntilAnsweredAsync($"308: {new Uri(shared.Process.IngressTls, "/").OriginalString.Replace("127.0.0.1", $"{_stack}.test", StringComparison.Ordinal)}");
         var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;
 
-        await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", authority, Ct) == "v1", Eventually.Patience, "HTTPS answers", Ct);
+        await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", authority, Ct) == "v1", Eventually.WaitTimeout, "HTTPS answers", Ct);
     }
 
     /// <summary>No package of Debian has libmsquic: put it on <c>LD_LIBRARY_PATH</c> for the second half.</summary>
@@ -211,10 +211,10 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         var folder = await FolderAsync();
         var old = GetProcess(folder);
         await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
-        await shared.Process.UntilAsync(_ => Task.FromResult(!Directory.Exists($"/proc/{old}")), Eventually.Patience, "the old process has ended", Ct);
+        await shared.Process.UntilAsync(_ => Task.FromResult(!Directory.Exists($"/proc/{old}")), Eventually.WaitTimeout, "the old process has ended", Ct);
         await UntilAsync(HttpVersion.Version30, "v1 ");
 
-        Task UntilAsync(Version version, string expected) => shared.Process.UntilAsync(async _ => await RequestAsync(version) == expected, Eventually.Patience, $"HTTP/{version} answers {expected}", Ct);
+        Task UntilAsync(Version version, string expected) => shared.Process.UntilAsync(async _ => await RequestAsync(version) == expected, Eventually.WaitTimeout, $"HTTP/{version} answers {expected}", Ct);
 
         // A client of its own each time: one that was refused once does not try HTTP/3 again for minutes.
         async Task<string?> RequestAsync(Version version)
@@ -271,12 +271,12 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     private Task<TimeSpan> UntilAnsweredAsync(string expected) =>
-        shared.Process.UntilAsync(async _ => await GetAsync("/") == expected, Eventually.Patience, $"the ingress answers {expected}", Ct);
+        shared.Process.UntilAsync(async _ => await GetAsync("/") == expected, Eventually.WaitTimeout, $"the ingress answers {expected}", Ct);
 
     private Task<TimeSpan> UntilCountedAsync(string metric) => shared.Process.UntilAsync(
         async ct => (await _http.GetStringAsync(new Uri(shared.Process.Telemetry, "/metrics"), ct)).Split('\n')
             .Any(l => l.StartsWith($"{metric}{{service=\"{_stack}_web\"", StringComparison.Ordinal) && double.Parse(l.Split(' ')[^1], CultureInfo.InvariantCulture) > 0),
-        Eventually.Patience,
+        Eventually.WaitTimeout,
         $"{metric} counts the requests",
         Ct);
 

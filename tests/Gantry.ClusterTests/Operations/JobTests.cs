@@ -124,7 +124,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         Assert.NotEqual(first, last);
 
         (await RunAsync("job", "run", "--detach", $"{_stack}_endless")).Expect(0);
-        await Server.UntilAsync(async token => await Server.Cluster.RunningAsync(_stack, token) is [_], Eventually.Patience, "the run has a container", Ct);
+        await Server.UntilAsync(async token => await Server.Cluster.RunningAsync(_stack, token) is [_], Eventually.WaitTimeout, "the run has a container", Ct);
         (await RunAsync("job", "cancel", $"{_stack}_endless")).Expect(0);
 
         await UntilNothingRunsAsync("endless");
@@ -142,7 +142,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         (await RunAsync("cron", "trigger", $"{_stack}_tick")).Expect(0);
         await Server.UntilAsync(
             async token => (await HistoryAsync("cron", "tick")) is [{ Number: 2 }] && (await Server.Cluster.ContainersAsync(token)).Count(c => c.Stack == _stack) == 1,
-            Eventually.Patience, "only the last run is kept, with its container", Ct);
+            Eventually.WaitTimeout, "only the last run is kept, with its container", Ct);
 
         var next = Assert.Single(await JobsAsync("cron")).NextRun;
         Assert.Equal((1, 1, 0, TimeSpan.FromHours(9)), (next?.Month, next?.Day, next?.Hour, next?.Offset));
@@ -153,10 +153,10 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
     }
 
     private async Task<JobRun> WaitForRunAsync(string job) => (await Eventually.FindAsync(
-        async _ => (await HistoryAsync("job", job)).SingleOrDefault(r => r.HasFinished), Eventually.Patience, () => Server.StoryAsync($"the run of {job} has finished"), Ct)).Found;
+        async _ => (await HistoryAsync("job", job)).SingleOrDefault(r => r.HasFinished), Eventually.WaitTimeout, () => Server.StoryAsync($"the run of {job} has finished"), Ct)).Found;
 
     private Task<TimeSpan> UntilNothingRunsAsync(string job) => Server.UntilAsync(
-        async token => (await Server.Cluster.RunningAsync(_stack, token)).All(c => !c.Slot.Contains(job, StringComparison.Ordinal)), Eventually.Patience, $"no container of {job} runs", Ct);
+        async token => (await Server.Cluster.RunningAsync(_stack, token)).All(c => !c.Slot.Contains(job, StringComparison.Ordinal)), Eventually.WaitTimeout, $"no container of {job} runs", Ct);
 
     private async Task<string> LogsAsync(string job, params string[] more) => (await RunAsync(["job", "logs", $"{_stack}_{job}", "--no-prefix", .. more])).Expect(0).Output.Trim();
 

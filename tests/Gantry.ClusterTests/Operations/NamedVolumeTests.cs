@@ -84,7 +84,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             // The worker tells with its next heartbeat what there is.
             var used = $"volume {volume}: uses the existing volume on here, which was not created by Gantry and is never removed";
             await _server.UntilAsync(
-                async _ => (await GantryAsync("plan", "-f", $"{stack}.yaml", stack)).Contains(used, StringComparison.Ordinal), Eventually.Patience, used, Ct);
+                async _ => (await GantryAsync("plan", "-f", $"{stack}.yaml", stack)).Contains(used, StringComparison.Ordinal), Eventually.WaitTimeout, used, Ct);
             await GantryAsync("deploy", "-f", $"{stack}.yaml", "--detach", stack);
             var (_, mark) = await MarkAsync(stack);
             var stays = $"volume {volume}: exists on here and was not created by Gantry: kept with its data";
@@ -162,7 +162,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
 
     // A heartbeat that was on its way may know less than the stack's removal.
     private Task<TimeSpan> ListsAsync(string stack, Func<string, bool> claim, string words) =>
-        _server.UntilAsync(async _ => claim(await VolumesAsync(stack)), Eventually.Patience, words, Ct);
+        _server.UntilAsync(async _ => claim(await VolumesAsync(stack)), Eventually.WaitTimeout, words, Ct);
 
     private static string Marking() => Composes.Shell(Marks, "stop_signal: SIGKILL", "volumes: [data:/data]") + "\nvolumes:\n  data:\n";
 
@@ -176,7 +176,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     {
         var (container, _) = await Eventually.FindAsync(
             async token => await _server.Cluster.RunningAsync(stack, token) is [var only] && only.Id != otherThan ? only : null,
-            Eventually.Patience, () => _server.StoryAsync($"one new container of {stack} runs"), Ct);
+            Eventually.WaitTimeout, () => _server.StoryAsync($"one new container of {stack} runs"), Ct);
         var mark = await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "sh", "-c", "until test -s /data/mark; do sleep 0.1; done; cat /data/mark");
         return (container.Id, mark);
     }

@@ -8,7 +8,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary><c>gantry node add</c> from the server's machine to another one, through ssh and a real sshd.</summary>
 public sealed class NodeAddTests
 {
-    private static readonly TimeSpan RunsWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RunsTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_machine_that_is_added_runs_tasks_and_is_not_added_twice()
@@ -30,7 +30,7 @@ public sealed class NodeAddTests
 
         var stack = RandomStack.Named("added");
         await cluster.Server.DeployAndWaitAsync(stack, $"{Composes.Sleeper()}\n      placement:\n        constraints: [node.labels.zone == eu]\n", ct);
-        await cluster.Server.UntilAsync(_ => Task.FromResult(machine.Engine.Running().Count == 1), RunsWithin, "its task runs there", ct);
+        await cluster.Server.UntilAsync(_ => Task.FromResult(machine.Engine.Running().Count == 1), RunsTimeout, "its task runs there", ct);
 
         var again = (await AddAsync(cluster, ssh, ct, arguments)).Expect(8);
         Assert.Contains($"10.99.0.2 is already a node: {machine.Name} (", again.Errors, StringComparison.Ordinal);

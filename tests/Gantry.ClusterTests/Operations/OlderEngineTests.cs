@@ -28,7 +28,7 @@ public sealed class OlderEngineTests(SharedServer shared) : IClassFixture<Shared
         Assert.Equal(isOlder, strict.ExitCode != 0);
         Assert.Equal(isOlder, strict.Errors.Contains(warning, StringComparison.Ordinal));
         Assert.Equal(isOlder, deployed.Errors.Contains(warning, StringComparison.Ordinal));
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.Patience, "it is healthy", Ct);
+        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "it is healthy", Ct);
         var container = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct)).Id;
         var check = await HostTool.RunAsync(Ct, "docker", "inspect", "--format", "{{json .Config.Healthcheck}}", container);
         Assert.Contains("\"Interval\":1000000000", check, StringComparison.Ordinal);

@@ -43,14 +43,14 @@ public sealed class OtherMachineTests : IAsyncLifetime
         // Nobody knows yet that it is away.
         Assert.Equal(["m1", "m3"], await UsedOnAsync(exitCode: 12));
         await Eventually.HoldsAsync(
-            async token => (await _cluster.NodesAsync(token))?["m2"] == NodeState.Down, Eventually.Patience, () => _cluster.StoryAsync("m2 is down"), Ct);
+            async token => (await _cluster.NodesAsync(token))?["m2"] == NodeState.Down, Eventually.WaitTimeout, () => _cluster.StoryAsync("m2 is down"), Ct);
         var logs = await RunAsync("logs", _stack);
         Assert.True(Lines(logs, exitCode: 12) >= 2, logs.Output);
         Assert.StartsWith($"error: Some logs of {there} are missing: Node m2, ", logs.Errors, StringComparison.Ordinal);
 
         // Once another task has its slot nothing of what runs is missing.
         await Eventually.HoldsAsync(
-            async token => (await _cluster.Server.Api.TasksAsync(_stack, all: false, token)).Count(t => t.InService) == 3, Eventually.Patience, () => _cluster.StoryAsync("all slots are filled again"), Ct);
+            async token => (await _cluster.Server.Api.TasksAsync(_stack, all: false, token)).Count(t => t.InService) == 3, Eventually.WaitTimeout, () => _cluster.StoryAsync("all slots are filled again"), Ct);
         Assert.Equal(["m1", "m3"], (await UsedOnAsync(exitCode: 0)).Distinct());
     }
 

@@ -32,7 +32,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         Assert.False(program.Pending());
 
         var allowed = PlanAsync(admin, "127.0.0.1");
-        (await program.AcceptSocketAsync(Ct).AsTask().WaitAsync(Eventually.Patience, Ct)).Dispose();
+        (await program.AcceptSocketAsync(Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct)).Dispose();
         program.Stop();
         await allowed;
 
@@ -92,7 +92,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         var allowed = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" }.RunAsync(Ct, plan);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var redirecting = RedirectAsync(ending.Token);
-        (await program.AcceptSocketAsync(Ct).AsTask().WaitAsync(Eventually.Patience, Ct)).Dispose();
+        (await program.AcceptSocketAsync(Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct)).Dispose();
         await ending.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => redirecting);
         registry.Stop();

@@ -25,7 +25,7 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
 
         Assert.Contains("paused", (await RunAsync("deployment", "watch", _project.Name)).Expect(0).Output, StringComparison.Ordinal);
         (await RunAsync("service", "scale", $"{Web}=4")).Expect(0);
-        await shared.Process.UntilAsync(async token => (await _project.RunningAsync(token)).Contains("4 v1"), Eventually.Patience, "the further task is there, and old", Ct);
+        await shared.Process.UntilAsync(async token => (await _project.RunningAsync(token)).Contains("4 v1"), Eventually.WaitTimeout, "the further task is there, and old", Ct);
         Assert.Contains("3 v1", await _project.RunningAsync(Ct));
 
         (await RunAsync("deployment", "resume", _project.Name)).Expect(0);
@@ -43,7 +43,7 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
         (await _project.DeployAsync(Compose("v1"))).Expect(0);
         var before = await _project.ContainersAsync(Ct);
         (await _project.DeployAsync(Compose("v2"), "--detach")).Expect(0);
-        await shared.Process.UntilAsync(async token => (await _project.RunningAsync(token)).Contains("1 v2"), Eventually.Patience, "the rollout has begun", Ct);
+        await shared.Process.UntilAsync(async token => (await _project.RunningAsync(token)).Contains("1 v2"), Eventually.WaitTimeout, "the rollout has begun", Ct);
 
         (await RunAsync("deployment", "abort", _project.Name)).Expect(0);
 

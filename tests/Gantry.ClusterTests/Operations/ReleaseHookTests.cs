@@ -79,7 +79,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
 
         Assert.Contains("failed: Exit code 1: no database. The update was rolled back.", failed.Errors, StringComparison.Ordinal);
         List<string> story = ["post_start v1", "post_start v1", "post_start bad", $"pre_stop bad {hook}", "signal bad"];
-        await shared.Process.UntilAsync(async _ => story.SequenceEqual(await LogAsync()), Eventually.Patience, "the failed container is stopped", Ct);
+        await shared.Process.UntilAsync(async _ => story.SequenceEqual(await LogAsync()), Eventually.WaitTimeout, "the failed container is stopped", Ct);
 
         (await _project.RunAsync("service", "scale", $"{_project.Name}_web=1")).Expect(0);
         story.AddRange([$"pre_stop v1 {hook}", "signal v1"]);
@@ -116,13 +116,13 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
 
             (await _project.RunAsync(["service", "scale", "--detach", .. Drains.Select(drain => $"{_project.Name}_s{drain}=0")])).Expect(0);
 
-            await shared.Process.UntilAsync(async token => (await _project.RunningAsync(token)).SequenceEqual(["1 10m"]), Eventually.Patience, "two of the tasks have been stopped", Ct);
+            await shared.Process.UntilAsync(async token => (await _project.RunningAsync(token)).SequenceEqual(["1 10m"]), Eventually.WaitTimeout, "two of the tasks have been stopped", Ct);
             var ends = (await _project.ContainersAsync(Ct)).ToDictionary(c => c.Version, c => c.EndedAt);
             Assert.True(ends["2s"] - ends["0s"] >= TimeSpan.FromSeconds(1), $"{ends["0s"]:O} {ends["2s"]:O}");
             Assert.True(await IsServedAsync(clients[2]));
 
             clients[2].Close();
-            await shared.Process.UntilAsync(async token => await _project.RunningAsync(token) is [], Eventually.Patience, "the last task has nobody left to serve", Ct);
+            await shared.Process.UntilAsync(async token => await _project.RunningAsync(token) is [], Eventually.WaitTimeout, "the last task has nobody left to serve", Ct);
         }
         finally
         {

@@ -133,7 +133,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
                 newer = slot.Find(c => c is { Version: "bad2", IsRunning: true });
                 return slot.Exists(c => c is { Version: "v1", IsRunning: false } && c.StartedAt > newer?.StartedAt);
             },
-            Eventually.Patience, "the old version has failed to return", Ct);
+            Eventually.WaitTimeout, "the old version has failed to return", Ct);
         await HostTool.RunAsync(Ct, "docker", "exec", newer!.Id, "rm", "/data/newer");
         await UntilRunningAsync("1 v1", "2 v1", "3 v1");
     }
@@ -153,10 +153,10 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         """;
 
     private Task<TimeSpan> UntilRunningAsync(params string[] running) => shared.Process.UntilAsync(
-        async token => (await _project.RunningAsync(token)).SequenceEqual(running), Eventually.Patience, $"these run: {string.Join(", ", running)}", Ct);
+        async token => (await _project.RunningAsync(token)).SequenceEqual(running), Eventually.WaitTimeout, $"these run: {string.Join(", ", running)}", Ct);
 
     private Task<TimeSpan> UntilReplacedAsync(string old, string next) => shared.Process.UntilAsync(
-        async token => await _project.RunningAsync(token) is var running && running.Contains(next) && !running.Contains(old), Eventually.Patience, $"{next} has replaced {old}", Ct);
+        async token => await _project.RunningAsync(token) is var running && running.Contains(next) && !running.Contains(old), Eventually.WaitTimeout, $"{next} has replaced {old}", Ct);
 
     private static async Task<List<string>> SendRequestsAsync(int port, CancellationToken ct)
     {

@@ -10,7 +10,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     private const int Clients = 4;
 
     /// <summary>A client whose connection was cut without a word would wait for ever.</summary>
-    private static readonly TimeSpan LongestAnswer = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxAnswer = TimeSpan.FromSeconds(30);
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-release-");
     private readonly string _stack = RandomStack.Named("release");
@@ -49,7 +49,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
         var host = $"{_stack}.test";
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Host = host, ConnectionClose = true } };
         (await DeployWithAsync($"{_port}:80", 80)).Expect(0);
-        await shared.Process.UntilAsync(async _ => await AnswerAsync(shared.Process.Ingress) == "80", Eventually.Patience, "the ingress answers", Ct);
+        await shared.Process.UntilAsync(async _ => await AnswerAsync(shared.Process.Ingress) == "80", Eventually.WaitTimeout, "the ingress answers", Ct);
 
         var update = DeployWithAsync($"{_port}:81", 81);
         Assert.Equal(["80", "81"], await AnswersUntilAsync(update));
@@ -119,7 +119,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     private async Task<string> GetAsync(string path, CancellationToken ct)
     {
         using var bounded = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        bounded.CancelAfter(LongestAnswer);
+        bounded.CancelAfter(MaxAnswer);
         try
         {
             using var client = new TcpClient();
@@ -132,7 +132,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            return $"lost: no answer in {LongestAnswer.TotalSeconds} s";
+            return $"lost: no answer in {MaxAnswer.TotalSeconds} s";
         }
         catch (Exception lost) when (lost is IOException or SocketException)
         {

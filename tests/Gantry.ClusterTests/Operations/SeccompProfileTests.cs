@@ -25,10 +25,10 @@ public sealed class SeccompProfileTests(SharedServer shared) : IClassFixture<Sha
 
         (await new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" }.RunAsync(Ct, "deploy", "-f", $"{stack}.yaml", stack)).Expect(0);
 
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.Patience, "it runs", Ct);
+        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "it runs", Ct);
         var container = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct)).Id;
         await _server.UntilAsync(
-            async token => (await HostTool.RunAsync(token, "docker", "logs", container)).Contains("touched", StringComparison.Ordinal), Eventually.Patience, "it tells", Ct);
+            async token => (await HostTool.RunAsync(token, "docker", "logs", container)).Contains("touched", StringComparison.Ordinal), Eventually.WaitTimeout, "it tells", Ct);
         Assert.NotEqual(0, (await HostTool.TryRunAsync(Ct, "docker", "exec", container, "test", "-d", "/made")).ExitCode);
     }
 }

@@ -110,7 +110,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         Assert.Equal(container, Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct)).Id);
 
         (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
-        await shared.Process.UntilAsync(_ => Task.FromResult(!files.Any(File.Exists)), Eventually.Patience, "the files are gone", Ct);
+        await shared.Process.UntilAsync(_ => Task.FromResult(!files.Any(File.Exists)), Eventually.WaitTimeout, "the files are gone", Ct);
 
         async Task<string?> TeamAsync(string kind, string name) =>
             JsonSerializer.Deserialize((await RunAsync(kind, "inspect", name)).Expect(0).Output, ApiJsonContext.Default.SecretItem)?.Labels.GetValueOrDefault("team");
@@ -155,11 +155,11 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
 
         await shared.Process.UntilAsync(
             async token => await shared.Process.Cluster.RunningAsync(_stack, token) is [var next] && await ExecAsync(next.Id, "cat /run/secrets/key /key") == "oneone",
-            Eventually.Patience, "both old values are back", Ct);
+            Eventually.WaitTimeout, "both old values are back", Ct);
         foreach (var kind in kinds)
         {
             await shared.Process.UntilAsync(
-                async _ => (await RunAsync(kind, "prune", name, "--yes")).Expect(0) is not null && await VersionsAsync(kind) is [3], Eventually.Patience, "the old versions are gone", Ct);
+                async _ => (await RunAsync(kind, "prune", name, "--yes")).Expect(0) is not null && await VersionsAsync(kind) is [3], Eventually.WaitTimeout, "the old versions are gone", Ct);
             (await RunAsync(kind, "rm", name)).Expect(1);
         }
 

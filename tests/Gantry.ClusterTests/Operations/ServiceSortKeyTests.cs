@@ -32,7 +32,7 @@ public sealed class ServiceSortKeyTests(SharedServer shared) : IClassFixture<Sha
 
         (await RunAsync(ct, "deploy", stack, "--yes")).Expect(0);
 
-        await _server.UntilAsync(async token => (await RunAsync(token, "logs", $"{stack}_serviceB")).Output.Contains("both are found", StringComparison.Ordinal), Eventually.Patience, "it finds both", ct);
+        await _server.UntilAsync(async token => (await RunAsync(token, "logs", $"{stack}_serviceB")).Output.Contains("both are found", StringComparison.Ordinal), Eventually.WaitTimeout, "it finds both", ct);
         foreach (var name in (string[])["wazuh.indexer", $"{stack}_wazuh.indexer", $"{stack}_wazuh.indexer.1"])
         {
             Assert.Contains("I am the indexer", (await RunAsync(ct, "logs", name)).Expect(0).Output, StringComparison.Ordinal);

@@ -41,7 +41,7 @@ public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<Share
 
     private Task<TimeSpan> RunsAsync(params string[] expected) => shared.Process.UntilAsync(
         async token => (await _project.RunningAsync(token)).Order().SequenceEqual(expected),
-        Eventually.Patience,
+        Eventually.WaitTimeout,
         $"these run: {string.Join(", ", expected)}",
         Ct);
 

@@ -26,7 +26,7 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
                 using var ready = await _http.GetAsync("/ready", token);
                 return ready.StatusCode == HttpStatusCode.OK;
             },
-            Eventually.Patience, "it is ready", Ct);
+            Eventually.WaitTimeout, "it is ready", Ct);
 
         using var document = JsonDocument.Parse(await _http.GetStringAsync("/ready", Ct));
         Assert.True(document.RootElement.GetProperty("ready").GetBoolean());

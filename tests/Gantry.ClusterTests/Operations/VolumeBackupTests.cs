@@ -109,7 +109,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
             Assert.Equal("pause\nunpause", await HostTool.RunAsync(Ct, "docker", "events", "--since", "1m", "--until", "-1s", "--filter", $"container={user}", "--filter", "event=pause", "--filter", "event=unpause", "--format", "{{.Action}}"));
             var before = await ShellAsync("cat /data/now");
 
-            await _server.UntilAsync(async _ => await ShellAsync("cat /data/now") != before, Eventually.Patience, "the writer runs on", Ct);
+            await _server.UntilAsync(async _ => await ShellAsync("cat /data/now") != before, Eventually.WaitTimeout, "the writer runs on", Ct);
             await HostTool.RunAsync(Ct, "docker", "rm", "-f", user);
         });
     }
@@ -151,7 +151,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
         {
             // The worker tells with its next heartbeat what there is.
             await _server.UntilAsync(
-                async _ => (await RunAsync("volume", "backup", _volume, "first.tar")).ExitCode == 0, Eventually.Patience, "the volume is known", Ct);
+                async _ => (await RunAsync("volume", "backup", _volume, "first.tar")).ExitCode == 0, Eventually.WaitTimeout, "the volume is known", Ct);
             await test();
         }
         finally

@@ -59,7 +59,7 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
         try
         {
             await Eventually.HoldsAsync(
-                async ct => (await client.RunAsync(ct, "health")).ExitCode == 0, Eventually.Patience, () => HostTool.RunAsync(Ct, "docker", "logs", name), Ct);
+                async ct => (await client.RunAsync(ct, "health")).ExitCode == 0, Eventually.WaitTimeout, () => HostTool.RunAsync(Ct, "docker", "logs", name), Ct);
 
             (await client.RunAsync(Ct, "deploy", name, "-f", "compose.yaml", "--yes")).Expect(0);
             Assert.Contains($"{name}_web.1", (await client.RunAsync(Ct, "ps", name)).Expect(0).Output, StringComparison.Ordinal);

@@ -9,9 +9,9 @@ namespace Gantry.ClusterTests.Shop;
 internal sealed class DatabaseOverlapSampler : IAsyncDisposable
 {
     /// <summary>Shorter than PostgreSQL takes to start.</summary>
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
-    private readonly PeriodicTimer _timer = new(Period, TimeProvider.System);
+    private readonly PeriodicTimer _timer = new(Interval, TimeProvider.System);
     private readonly Task _sampling;
     private volatile string? _overlap;
 

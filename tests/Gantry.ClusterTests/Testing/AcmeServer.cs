@@ -65,7 +65,7 @@ internal sealed class AcmeServer : IDisposable
         Run("pebble-challtestsrv", "-defaultIPv4", address, "-defaultIPv6", "", dnsOption, $"127.0.0.1:{_ports[2]}", "-http01", "", "-https01", "", "-tlsalpn01", "", "-management", $"127.0.0.1:{_ports[3]}");
         Run("pebble", "-config", file, "-dnsserver", $"127.0.0.1:{_ports[2]}");
         foreach (var port in new[] { _ports[0], _ports[2] })
-            await Eventually.HoldsAsync(token => ListensAsync(port, token), Eventually.Patience, () => Task.FromResult($"something listens on port {port}"), ct);
+            await Eventually.HoldsAsync(token => ListensAsync(port, token), Eventually.WaitTimeout, () => Task.FromResult($"something listens on port {port}"), ct);
     }
 
     /// <returns>A file with the root of the certificates that it issues, which is new at each start.</returns>

@@ -12,7 +12,7 @@ internal static class ClusterCalls
     {
         /// <summary>A server answers before its own worker is there, and a global service has no task until then.</summary>
         public Task<TimeSpan> UntilItsNodeIsReadyAsync(CancellationToken ct) => server.UntilAsync(
-            async token => (await server.Api.NodesAsync(token)).Items is [{ State: NodeState.Ready }], Eventually.Patience, "the node is ready", ct);
+            async token => (await server.Api.NodesAsync(token)).Items is [{ State: NodeState.Ready }], Eventually.WaitTimeout, "the node is ready", ct);
 
         /// <returns>The deployment, which succeeded.</returns>
         public async Task<Deployment> DeployAndWaitAsync(string stack, string compose, CancellationToken ct)
@@ -27,7 +27,7 @@ internal static class ClusterCalls
         {
             var answer = await server.Api.DeployAsync(stack, compose, ct);
             Assert.NotNull(answer.DeploymentId);
-            return await server.WaitForDeploymentAsync(answer.DeploymentId.Value, Eventually.Patience, ct);
+            return await server.WaitForDeploymentAsync(answer.DeploymentId.Value, Eventually.WaitTimeout, ct);
         }
 
         public async Task<Deployment> WaitForDeploymentAsync(DeploymentId id, TimeSpan within, CancellationToken ct)
@@ -62,7 +62,7 @@ internal static class ClusterCalls
         public async Task<TaskItem> TaskAsync(string stack, Func<TaskItem, bool> which, CancellationToken ct) =>
             (await Eventually.FindAsync(
                 async token => (await server.Api.TasksAsync(stack, all: true, token)).FirstOrDefault(which),
-                Eventually.Patience,
+                Eventually.WaitTimeout,
                 () => server.StoryAsync($"stack {stack} has such a task"),
                 ct)).Found;
 

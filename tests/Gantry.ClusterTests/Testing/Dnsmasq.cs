@@ -28,7 +28,7 @@ internal sealed class Dnsmasq : IDisposable
         {
             await Eventually.HoldsAsync(
                 async token => (await HostTool.TryRunAsync(token, "dig", "@127.0.0.1", "-p", port.ToString(CultureInfo.InvariantCulture), "+tries=1", "+time=1", "gantry.internal")).ExitCode == 0,
-                Eventually.Patience,
+                Eventually.WaitTimeout,
                 () => Task.FromResult("dnsmasq answers"),
                 ct);
             return server;

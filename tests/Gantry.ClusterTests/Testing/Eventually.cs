@@ -9,7 +9,7 @@ internal static class Eventually
     /// What a cluster should have done long before, on a machine that is busy with other things too: two checkouts under test and a
     /// build beside them make the start of four containers take 20 s. No bound that somebody is promised.
     /// </summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     /// <param name="look">Null: not so yet.</param>
     /// <param name="claim">What was waited for, and for a failure how it is instead.</param>

@@ -9,7 +9,7 @@ namespace Gantry.ClusterTests.Testing;
 internal sealed class GantryCommand(string home)
 {
     /// <summary>Longer than anything here takes: a server that should have refused to start must not run for ever.</summary>
-    private static readonly TimeSpan LongestRun = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxRun = TimeSpan.FromMinutes(3);
 
     private readonly Dictionary<string, string> _variables = [];
 
@@ -33,7 +33,7 @@ internal sealed class GantryCommand(string home)
             process.StandardInput.Close();
             var output = process.StandardOutput.ReadToEndAsync(ct);
             var errors = process.StandardError.ReadToEndAsync(ct);
-            await process.WaitForExitAsync(ct).WaitAsync(LongestRun, TimeProvider.System, ct);
+            await process.WaitForExitAsync(ct).WaitAsync(MaxRun, TimeProvider.System, ct);
             return new CommandOutcome(process.ExitCode, await output, await errors);
         }
         finally
@@ -51,7 +51,7 @@ internal sealed class GantryCommand(string home)
         process.StandardInput.Close();
         try
         {
-            while (await process.StandardOutput.ReadLineAsync(ct).AsTask().WaitAsync(Eventually.Patience, TimeProvider.System, ct) is { } line)
+            while (await process.StandardOutput.ReadLineAsync(ct).AsTask().WaitAsync(Eventually.WaitTimeout, TimeProvider.System, ct) is { } line)
             {
                 if (!await isEnough(line))
                     continue;
@@ -59,7 +59,7 @@ internal sealed class GantryCommand(string home)
                 break;
             }
 
-            await process.WaitForExitAsync(ct).WaitAsync(Eventually.Patience, TimeProvider.System, ct);
+            await process.WaitForExitAsync(ct).WaitAsync(Eventually.WaitTimeout, TimeProvider.System, ct);
             return process.ExitCode;
         }
         finally

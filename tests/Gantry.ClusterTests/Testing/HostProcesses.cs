@@ -13,7 +13,7 @@ internal static class HostProcesses
     // Version 1 has one for each controller, and an engine makes the same folders in all; version 2 has one.
     private static readonly string Hierarchy = Directory.Exists("/sys/fs/cgroup/pids") ? "/sys/fs/cgroup/pids" : "/sys/fs/cgroup";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     /// <param name="kind"><c>net</c> or <c>mnt</c>.</param>
     /// <param name="id">As the link has it; null: nobody is meant.</param>
@@ -51,7 +51,7 @@ internal static class HostProcesses
             Signal(Kill, pids);
             return Task.FromResult(pids.Count == 0);
         },
-        Patience, () => Task.FromResult($"processes {string.Join(", ", who())} are gone"), ct);
+        WaitTimeout, () => Task.FromResult($"processes {string.Join(", ", who())} are gone"), ct);
 
     /// <summary>At once, for a number that was looked up may be another process's soon. Some may have gone by themselves.</summary>
     public static void Signal(int signal, IReadOnlyList<int> pids)

@@ -9,7 +9,7 @@ namespace Gantry.ClusterTests.Testing;
 /// </summary>
 internal sealed class InvariantSampler : IAsyncDisposable
 {
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     private readonly CancellationTokenSource _end = new();
     private readonly Func<CancellationToken, Task<IReadOnlyList<ClusterContainer>>> _running;
@@ -68,7 +68,7 @@ internal sealed class InvariantSampler : IAsyncDisposable
 
     private async Task SampleAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(Period, TimeProvider.System);
+        using var timer = new PeriodicTimer(Interval, TimeProvider.System);
         try
         {
             while (await timer.WaitForNextTickAsync(ct))

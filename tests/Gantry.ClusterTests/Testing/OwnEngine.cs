@@ -21,7 +21,7 @@ internal sealed class OwnEngine : IAsyncDisposable
     /// </summary>
     private const string OwnMounts = "mkdir -p /run/containerd && mount -t tmpfs tmpfs /run/containerd && exec \"$@\"";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly DirectoryInfo _folder;
     private readonly string _dataRoot;
@@ -109,7 +109,7 @@ internal sealed class OwnEngine : IAsyncDisposable
         // Through a shell that becomes dockerd: a pipe that nobody reads would stop it.
         _process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", "log=$1; shift; exec \"$@\" >>\"$log\" 2>&1 </dev/null", "sh", LogPath, .. Enter(), "dockerd", .. Flags()]))
             ?? throw new InvalidOperationException("dockerd did not start.");
-        await Eventually.HoldsAsync(AnswersAsync, Patience, () => File.ReadAllTextAsync(LogPath, ct), ct);
+        await Eventually.HoldsAsync(AnswersAsync, WaitTimeout, () => File.ReadAllTextAsync(LogPath, ct), ct);
         if (_host is not null)
             _mounts = HeldNamespace.FromMounts(_process.Id);
     }
@@ -166,7 +166,7 @@ internal sealed class OwnEngine : IAsyncDisposable
     {
         const int DumpStacks = 10;
         Signal(DumpStacks);
-        await Eventually.HoldsAsync(async token => (await File.ReadAllTextAsync(LogPath, token)).Contains("goroutine stacks written", StringComparison.Ordinal), Patience, () => Task.FromResult("dockerd has written its stacks"), ct);
+        await Eventually.HoldsAsync(async token => (await File.ReadAllTextAsync(LogPath, token)).Contains("goroutine stacks written", StringComparison.Ordinal), WaitTimeout, () => Task.FromResult("dockerd has written its stacks"), ct);
         var waiting =
             from file in Directory.EnumerateFiles(ExecRoot, "goroutine-stacks-*.log")
             from goroutine in File.ReadAllText(file).Split("\n\n")

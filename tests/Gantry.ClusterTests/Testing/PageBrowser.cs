@@ -11,7 +11,7 @@ namespace Gantry.ClusterTests.Testing;
 internal sealed class PageBrowser : IAsyncDisposable
 {
     /// <summary>The first visit compiles and loads everything, on a machine that is busy with other tests.</summary>
-    private const float Patience = 60_000;
+    private const float WaitTimeout = 60_000;
     private const int PhoneWidth = 390;
     private const string Password = "correct horse battery";
     private const int Width = 1280;
@@ -63,7 +63,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     private PageBrowser(IPlaywright playwright, IBrowser browser, IPage page, DirectoryInfo folder)
     {
         (_playwright, _browser, Page, _folder) = (playwright, browser, page, folder);
-        page.SetDefaultTimeout(Patience);
+        page.SetDefaultTimeout(WaitTimeout);
         page.PageError += (_, error) => _errors.Add(error);
         page.Console += (_, message) =>
         {
@@ -160,7 +160,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     {
         var context = await _browser.NewContextAsync(new() { IgnoreHTTPSErrors = true, StorageState = await Page.Context.StorageStateAsync() });
         var page = await context.NewPageAsync();
-        page.SetDefaultTimeout(Patience);
+        page.SetDefaultTimeout(WaitTimeout);
         return page;
     }
 

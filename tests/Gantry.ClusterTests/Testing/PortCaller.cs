@@ -5,7 +5,7 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>Asks a published port for its page again and again, each time on a new connection, and remembers who did not answer.</summary>
 internal sealed class PortCaller : IAsyncDisposable
 {
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     private readonly CancellationTokenSource _end = new();
     private readonly ConcurrentQueue<string> _failures = new();
@@ -30,7 +30,7 @@ internal sealed class PortCaller : IAsyncDisposable
         var from = Volatile.Read(ref _answers);
         await Eventually.HoldsAsync(
             _ => Task.FromResult(Volatile.Read(ref _answers) >= from + answers),
-            Eventually.Patience,
+            Eventually.WaitTimeout,
             () => Task.FromResult($"{answers} answers; {string.Join("; ", _failures)}"),
             ct);
     }
@@ -45,7 +45,7 @@ internal sealed class PortCaller : IAsyncDisposable
 
     private async Task CallAsync(Uri page, CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(Period, TimeProvider.System);
+        using var timer = new PeriodicTimer(Interval, TimeProvider.System);
         try
         {
             while (await timer.WaitForNextTickAsync(ct))

@@ -38,7 +38,7 @@ internal sealed class S3Server : IDisposable
             help.Contains(" s3 ", StringComparison.Ordinal),
             "No S3 server: install rclone 1.65 or newer, or install micromamba and run ./dev install test.");
         var server = new S3Server();
-        await Eventually.HoldsAsync(server.ListensAsync, Eventually.Patience, () => Task.FromResult("rclone serves S3"), ct);
+        await Eventually.HoldsAsync(server.ListensAsync, Eventually.WaitTimeout, () => Task.FromResult("rclone serves S3"), ct);
         return server;
     }
 

@@ -18,7 +18,7 @@ internal sealed class ServerApi(string socketPath) : IDisposable
     private readonly HttpClient _http = new(UnixSocketHttp.HandlerFor(socketPath))
     {
         BaseAddress = new Uri("http://gantry"),
-        Timeout = Eventually.Patience,
+        Timeout = Eventually.WaitTimeout,
     };
 
     /// <summary>An answer that goes on.</summary>

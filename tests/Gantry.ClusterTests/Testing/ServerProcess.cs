@@ -13,7 +13,7 @@ namespace Gantry.ClusterTests.Testing;
 /// </summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ServerPlace _place;
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-");
@@ -84,7 +84,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     public async Task<TimeSpan> StartAgainAsync(CancellationToken ct)
     {
         Launch(failpoint: null);
-        var (system, after) = await Eventually.FindAsync(TrySystemAsync, Patience, () => Task.FromResult($"the server answers. {Log}"), ct);
+        var (system, after) = await Eventually.FindAsync(TrySystemAsync, WaitTimeout, () => Task.FromResult($"the server answers. {Log}"), ct);
         _cluster ??= new ClusterOnEngine(_place.Engine, system.ClusterId);
         return after;
     }
@@ -100,7 +100,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     public Task<(int ExitCode, TimeSpan After)> TerminateAsync(CancellationToken ct) => _process.TerminateAsync(ct);
 
     /// <returns>The exit code.</returns>
-    public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(Patience, ct);
+    public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(WaitTimeout, ct);
 
     /// <summary>Creates the user ci with the role deployer.</summary>
     /// <returns>Their command line, which speaks HTTPS to this server.</returns>

@@ -10,7 +10,7 @@ namespace Gantry.ClusterTests.Transcripts;
 /// <summary>A terminal without a screen: what is written here is typed there, and what is printed there can be read here.</summary>
 internal sealed partial class PseudoTerminal : IDisposable
 {
-    private const int LongestName = 128;
+    private const int MaxNameLength = 128;
 
     private readonly SafeFileHandle _master;
     private readonly SafeFileHandle _slave;
@@ -79,8 +79,8 @@ internal sealed partial class PseudoTerminal : IDisposable
 
     private static string GetPath(SafeFileHandle master)
     {
-        var name = new byte[LongestName];
-        if (Unlock(master) != 0 || NameOf(master, name, LongestName) != 0)
+        var name = new byte[MaxNameLength];
+        if (Unlock(master) != 0 || NameOf(master, name, MaxNameLength) != 0)
             throw new IOException("This machine gives no pseudo-terminals.");
         return Encoding.UTF8.GetString(name.AsSpan(0, name.AsSpan().IndexOf((byte)0)));
     }

@@ -46,7 +46,7 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         {
             foreach (var left in (await server.Api.StacksAsync(ct)).Items)
                 await server.Api.TryRemoveAsync(left.Name, ct);
-            await server.UntilAsync(async token => (await server.Api.StacksAsync(token)).Items.Count == 0, Eventually.Patience, "all stacks are gone", ct);
+            await server.UntilAsync(async token => (await server.Api.StacksAsync(token)).Items.Count == 0, Eventually.WaitTimeout, "all stacks are gone", ct);
             await client.OnPipesAsync("gantry volume prune --yes", ct);
         }
 

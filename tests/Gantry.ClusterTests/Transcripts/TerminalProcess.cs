@@ -10,7 +10,7 @@ internal sealed class TerminalProcess : IDisposable
     public const int Rows = 40;
     public const int Columns = 120;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
 
     private readonly StringBuilder _printed = new();
     private readonly PseudoTerminal _terminal;
@@ -58,7 +58,7 @@ internal sealed class TerminalProcess : IDisposable
 
     public Task UntilPrintedAsync(string text, CancellationToken ct) => Eventually.HoldsAsync(
         _ => Task.FromResult(Printed.Contains(text, StringComparison.Ordinal)),
-        Eventually.Patience,
+        Eventually.WaitTimeout,
         () => Task.FromResult($"'{text}' is printed. This was: {Printed}"),
         ct);
 
@@ -66,11 +66,11 @@ internal sealed class TerminalProcess : IDisposable
     {
         try
         {
-            await _process.WaitForExitAsync(ct).WaitAsync(Patience, TimeProvider.System, ct);
+            await _process.WaitForExitAsync(ct).WaitAsync(WaitTimeout, TimeProvider.System, ct);
         }
         catch (TimeoutException)
         {
-            Assert.Fail($"It has not ended within {Patience.TotalSeconds} s. It printed: {Printed}");
+            Assert.Fail($"It has not ended within {WaitTimeout.TotalSeconds} s. It printed: {Printed}");
         }
 
         _terminal.Leave();

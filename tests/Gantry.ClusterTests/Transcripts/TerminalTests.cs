@@ -167,7 +167,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
 
     private Task<TimeSpan> UntilOnlyTheServiceRunsAsync() => Server.UntilAsync(
         async token => (await Server.Cluster.ContainersAsync(token)).Count(c => c.IsRunning && c.Slot.StartsWith(running.Service, StringComparison.Ordinal)) == 1,
-        Eventually.Patience, "the container of the shell is gone", Ct);
+        Eventually.WaitTimeout, "the container of the shell is gone", Ct);
 
     private Task<TerminalProcess> ExecAsync(string script) => Client.AtTerminalAsync(Ct, "exec", "-it", running.Service, "sh", "-c", script);
 }

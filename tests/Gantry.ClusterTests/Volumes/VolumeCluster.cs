@@ -69,12 +69,12 @@ public sealed class VolumeCluster : IAsyncLifetime
         var (task, _) = await Eventually.FindAsync(
             async ct => (await Cluster.Server.Api.TasksAsync(stack, all: false, ct)).SingleOrDefault(t =>
                 t.InService && $"{t.Id}" != otherThan?.TaskId && Cluster.Running().Where(c => c.Stack == stack).ToList() is [var only] && only.TaskId == $"{t.Id}"),
-            3 * Eventually.Patience, () => Cluster.StoryAsync($"a task of {stack} runs"), Ct);
+            3 * Eventually.WaitTimeout, () => Cluster.StoryAsync($"a task of {stack} runs"), Ct);
         var container = Cluster.Running().Single(c => c.Stack == stack);
         await GetMachine(task.Node!).Engine.DockerAsync(Ct, "exec", container.Id, "sh", "-c", "until pidof sleep; do usleep 50000; done");
         return (task.Node!, container);
     }
 
     internal Task WaitAsync(Func<Task<bool>> condition, string claim) =>
-        Eventually.HoldsAsync(_ => condition(), 3 * Eventually.Patience, () => Cluster.StoryAsync(claim), Ct);
+        Eventually.HoldsAsync(_ => condition(), 3 * Eventually.WaitTimeout, () => Cluster.StoryAsync(claim), Ct);
 }

@@ -6,7 +6,7 @@ namespace Gantry.DockerTests.Testing;
 internal static class HostTool
 {
     /// <summary>Longer than any of them takes. A <c>docker exec</c> whose container is killed may never end.</summary>
-    private static readonly TimeSpan LongestRun = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxRun = TimeSpan.FromMinutes(5);
 
     /// <returns>What it wrote, without the last line end.</returns>
     public static async Task<string> RunAsync(CancellationToken ct, params string[] command)
@@ -26,7 +26,7 @@ internal static class HostTool
             RedirectStandardError = true,
         })!;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(LongestRun);
+        patience.CancelAfter(MaxRun);
         try
         {
             var output = process.StandardOutput.ReadToEndAsync(patience.Token);
@@ -38,7 +38,7 @@ internal static class HostTool
         {
             process.Kill(entireProcessTree: true);
             ct.ThrowIfCancellationRequested();
-            throw new TimeoutException($"'{string.Join(' ', command)}' did not end within {LongestRun.TotalMinutes:0} min.");
+            throw new TimeoutException($"'{string.Join(' ', command)}' did not end within {MaxRun.TotalMinutes:0} min.");
         }
     }
 }

@@ -30,7 +30,7 @@ public sealed class DnsFuzzTests
         var random = new Random(20301);
         var table = NameTableTests.Shop();
         var view = table.FindView(IPAddress.Parse("10.1.0.9"));
-        var reply = new byte[DnsReplyWriter.LargestUdpPayload];
+        var reply = new byte[DnsReplyWriter.MaxUdpPayload];
         var queries = 0;
         for (var i = 0; i < Count; i++)
         {
@@ -54,7 +54,7 @@ public sealed class DnsFuzzTests
         var question = DnsPackets.Question("example.com");
         var query = DnsPackets.Read(question);
         var whole = DnsPackets.Answer(question, IPAddress.Loopback, times: 3);
-        var buffer = new byte[DnsReplyWriter.LargestUdpPayload];
+        var buffer = new byte[DnsReplyWriter.MaxUdpPayload];
         var kept = 0;
         for (var i = 0; i < Count; i++)
         {
@@ -64,7 +64,7 @@ public sealed class DnsFuzzTests
                 continue;
             kept++;
             if (cached.CopyWithAge(TimeSpan.FromSeconds(random.Next(100))) is { } later)
-                DnsReplyWriter.WriteForwarded(buffer, later, question, query, DnsQuery.SmallestPayload);
+                DnsReplyWriter.WriteForwarded(buffer, later, question, query, DnsQuery.MinPayload);
         }
 
         Assert.InRange(kept, Count / 20, Count * 19 / 20);
@@ -86,7 +86,7 @@ public sealed class DnsFuzzTests
 
         using var noise = ConnectedTo(server.Bound[0]);
         using var client = ConnectedTo(server.Bound[0]);
-        var buffer = new byte[DnsReplyWriter.LargestUdpPayload];
+        var buffer = new byte[DnsReplyWriter.MaxUdpPayload];
         for (var sent = 0; sent < Count; sent += atOnce)
         {
             for (var i = 0; i < atOnce; i++)

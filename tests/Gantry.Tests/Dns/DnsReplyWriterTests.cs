@@ -51,7 +51,7 @@ public sealed class DnsReplyWriterTests
     public void A_refused_operation_is_named_in_the_reply()
     {
         byte[] update = [0, 1, 0x28, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1];
-        var buffer = new byte[DnsReplyWriter.LargestUdpPayload];
+        var buffer = new byte[DnsReplyWriter.MaxUdpPayload];
         DnsQuery.Read(update, out var query);
 
         var length = DnsReplyWriter.Write(buffer, update, query, new DnsDecision.EmptyReply(ResponseCode.NotImplemented), 512, first: 0);
@@ -66,7 +66,7 @@ public sealed class DnsReplyWriterTests
     {
         var packet = DnsPackets.Question("web", edns: 1232);
         packet[^4] = flag;
-        var buffer = new byte[DnsReplyWriter.LargestUdpPayload];
+        var buffer = new byte[DnsReplyWriter.MaxUdpPayload];
 
         var length = DnsReplyWriter.Write(buffer, packet, DnsPackets.Read(packet), Addresses(1), 1232, first: 0);
 
@@ -128,7 +128,7 @@ public sealed class DnsReplyWriterTests
     {
         var packet = DnsPackets.Question("web", edns: edns);
         var query = DnsPackets.Read(packet);
-        var buffer = new byte[overTcp ? ushort.MaxValue : DnsReplyWriter.LargestUdpPayload];
+        var buffer = new byte[overTcp ? ushort.MaxValue : DnsReplyWriter.MaxUdpPayload];
         var limit = DnsReplyWriter.GetSizeLimit(query, overTcp);
         var length = DnsReplyWriter.Write(buffer, packet, query, decision, limit, first);
         Assert.InRange(length, 12, limit);

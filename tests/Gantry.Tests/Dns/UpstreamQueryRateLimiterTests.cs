@@ -19,7 +19,7 @@ public sealed class UpstreamQueryRateLimiterTests
         Assert.True(rates.TryTake(Quiet));
 
         time.Advance(TimeSpan.FromMilliseconds(100));
-        Assert.Equal(UpstreamQueryRateLimiter.PerSecond / 10, Taken(rates, 500));
+        Assert.Equal(UpstreamQueryRateLimiter.QueriesPerSecond / 10, Taken(rates, 500));
     }
 
     [Fact]

@@ -150,7 +150,7 @@ public sealed class UpstreamReplyCacheTests
                 Assert.NotNull(cache.Find(DnsPackets.Read(used), []));
         }
 
-        Assert.InRange(cache.Bytes, UpstreamReplyCache.MostBytes / 4, UpstreamReplyCache.MostBytes);
+        Assert.InRange(cache.Bytes, UpstreamReplyCache.MaxBytes / 4, UpstreamReplyCache.MaxBytes);
         Assert.Null(cache.Find(DnsPackets.Read(DnsPackets.Question("0.example.com")), []));
     }
 

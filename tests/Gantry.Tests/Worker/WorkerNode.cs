@@ -23,7 +23,7 @@ internal sealed class WorkerNode : IAsyncDisposable
 {
     public const string Cluster = "testcluster";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     private readonly IdGenerator _ids = IdGenerator.CreateSeeded(7);
     private readonly CancellationTokenSource _stop = new();
@@ -130,7 +130,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         var start = TimeProvider.System.GetTimestamp();
         while (!await condition())
         {
-            Assert.True(TimeProvider.System.GetElapsedTime(start) < Patience, "It never came to be.");
+            Assert.True(TimeProvider.System.GetElapsedTime(start) < WaitTimeout, "It never came to be.");
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System, Ct);
         }
     }
@@ -182,7 +182,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         var start = TimeProvider.System.GetTimestamp();
         while (!condition())
         {
-            Assert.True(TimeProvider.System.GetElapsedTime(start) < Patience, $"It never came to be. {instead?.Invoke()}");
+            Assert.True(TimeProvider.System.GetElapsedTime(start) < WaitTimeout, $"It never came to be. {instead?.Invoke()}");
             turn();
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System, Ct);
         }

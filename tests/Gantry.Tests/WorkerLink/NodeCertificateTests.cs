@@ -65,7 +65,7 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var issued = LinkRig.WithKey(rig.Authority.IssueNode(new PublicKey(key), node.Id, ClusterSettings.DefaultNodeCertificateLife, TimeProvider.System.GetUtcNow()), key);
+        using var issued = LinkRig.WithKey(rig.Authority.IssueNode(new PublicKey(key), node.Id, ClusterSettings.DefaultNodeCertificateLifetime, TimeProvider.System.GetUtcNow()), key);
 
         Assert.Contains("does not match the current key of node", (await rig.ShutOutAsync(node.Id, issued)).Message, StringComparison.Ordinal);
     }
@@ -77,7 +77,7 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync(time);
         var node = await rig.JoinClusterAsync();
 
-        time.Advance(ClusterSettings.DefaultNodeCertificateLife + TimeSpan.FromMinutes(1));
+        time.Advance(ClusterSettings.DefaultNodeCertificateLifetime + TimeSpan.FromMinutes(1));
 
         Assert.Contains("check the clocks of both machines", (await rig.ShutOutAsync(node.Id, node.Certificate)).Message, StringComparison.Ordinal);
     }

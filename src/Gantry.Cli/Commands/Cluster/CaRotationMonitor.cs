@@ -7,7 +7,7 @@ namespace Gantry.Cli.Commands.Cluster;
 internal sealed class CaRotationMonitor(CommandContext session, CaItem begun)
 {
     // Each node takes a second or two, and this rarely happens in the life of a cluster, so polling is good enough.
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private string? _told;
 
@@ -26,7 +26,7 @@ internal sealed class CaRotationMonitor(CommandContext session, CaItem begun)
                 return ca;
             Missing = rotation.Missing;
             Print(FormatProgress(rotation));
-            await Task.Delay(LookEvery, session.Time, ct);
+            await Task.Delay(PollInterval, session.Time, ct);
         }
     }
 

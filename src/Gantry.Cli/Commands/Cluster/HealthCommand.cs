@@ -8,7 +8,7 @@ namespace Gantry.Cli.Commands.Cluster;
 /// <summary><c>gantry health</c>: exits with 0 if the server is healthy and 1 if not; for health checks of all kinds.</summary>
 internal static class HealthCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     public static Command Create(SharedArguments parts) =>
         new Command("health", "Check the health of the server: exits with 0 if it is healthy, otherwise with 1")
@@ -38,7 +38,7 @@ internal static class HealthCommand
         try
         {
             var system = await TimeoutRunner.RunAsync(
-                Patience, session.Time, token => session.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token), ct);
+                RequestTimeout, session.Time, token => session.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token), ct);
             var problems = system.Checks.Where(c => c.Problem is not null).Select(c => $"{c.Name}: {c.Problem}").ToList();
             return new ServerHealthReport(problems.Count == 0, source, problems.Count == 0 ? null : string.Join(" ", problems), problems.Count == 0 ? null : "Run gantry doctor for details and fixes.");
         }
@@ -48,7 +48,7 @@ internal static class HealthCommand
         }
         catch (TimeoutException)
         {
-            return new ServerHealthReport(false, source, $"{source} did not respond within {Patience.TotalSeconds:0} s.", "Check the connection with: gantry doctor");
+            return new ServerHealthReport(false, source, $"{source} did not respond within {RequestTimeout.TotalSeconds:0} s.", "Check the connection with: gantry doctor");
         }
     }
 }

@@ -10,7 +10,7 @@ internal static class VersionCommand
 {
     private const string NoServer = "The endpoint is not a Gantry server.";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1);
 
     public static Command Create(SharedArguments parts)
     {
@@ -34,7 +34,7 @@ internal static class VersionCommand
         try
         {
             address = session.Target.ToString();
-            var answer = await TimeoutRunner.RunAsync(Patience, session.Time, token => session.Api.GetBytesAsync(ApiPathBuilder.Build("system"), token), ct);
+            var answer = await TimeoutRunner.RunAsync(RequestTimeout, session.Time, token => session.Api.GetBytesAsync(ApiPathBuilder.Build("system"), token), ct);
             return ReadJsonString(answer.Span, "version"u8) is { } version
                 ? new VersionReport(ProductVersion.Text, version, ReadJsonString(answer.Span, "engineVersion"u8), address, null)
                 : new VersionReport(ProductVersion.Text, null, null, address, NoServer);
@@ -49,7 +49,7 @@ internal static class VersionCommand
         }
         catch (TimeoutException)
         {
-            var problem = $"{address} did not respond within {Patience.TotalSeconds:0} s.";
+            var problem = $"{address} did not respond within {RequestTimeout.TotalSeconds:0} s.";
             return new VersionReport(ProductVersion.Text, null, null, address, problem);
         }
     }

@@ -11,7 +11,7 @@ namespace Gantry.Cli.Commands.Deployments;
 /// <summary>Follows one deployment until it has finished, and reconnects if the connection breaks.</summary>
 internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
 {
-    private static readonly TimeSpan RedrawEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RedrawInterval = TimeSpan.FromSeconds(1);
 
     /// <param name="onSeen">Called with every state, so that a caller who cancels knows the last one.</param>
     /// <returns>The last state: finished, unless the server ended the stream early.</returns>
@@ -67,7 +67,7 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
     {
         while (view.ShowsElapsed && !step.IsCompleted)
         {
-            if (await Task.WhenAny(step, Task.Delay(RedrawEvery, time, ct)) != step)
+            if (await Task.WhenAny(step, Task.Delay(RedrawInterval, time, ct)) != step)
                 view.Tick();
             ct.ThrowIfCancellationRequested();
         }

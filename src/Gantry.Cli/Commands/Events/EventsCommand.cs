@@ -13,7 +13,7 @@ internal static class EventsCommand
 
     // The server's default.
     private const int DefaultLimit = 100;
-    private const string MostAtOnce = "10000";
+    private const string MaxBatchSize = "10000";
 
     public static Command Create(SharedArguments parts)
     {
@@ -62,7 +62,7 @@ internal static class EventsCommand
 
     // The server cannot filter by other keys: request the maximum number of events, filter them here, and then apply the limit.
     private static string? GetLimit(CommandContext session, int? limit) =>
-        session.Filters.Any(f => !f.StartsWith(TypeFilter, StringComparison.Ordinal)) ? MostAtOnce : limit?.ToString();
+        session.Filters.Any(f => !f.StartsWith(TypeFilter, StringComparison.Ordinal)) ? MaxBatchSize : limit?.ToString();
 
     /// <returns>Null if no filter needs names, because fetching them takes two more calls.</returns>
     private static EventObjectNameResolver? CreateNameResolver(CommandContext session) =>

@@ -9,7 +9,7 @@ namespace Gantry.Cli.Commands.Networks;
 /// <summary><c>gantry network mesh</c> and <c>check</c>: they ask every node how its network is now.</summary>
 internal static class NetworkStatusCommands
 {
-    private static readonly TimeSpan AskedWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(30);
 
     public static Command CreateMesh(SharedArguments parts) =>
         new Command("mesh", "Show the network connections between nodes").With(parts.Common.Output, parts.Common.Format).WithAction(parts, async (session, ct) =>
@@ -49,7 +49,7 @@ internal static class NetworkStatusCommands
     /// <param name="service">Full name; null for all.</param>
     public static async Task<ClusterNetworkStatus> FetchStatusAsync(CommandContext session, string? service, CancellationToken ct)
     {
-        var status = await session.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("network-status"), ("service", service)), ApiJsonContext.Default.ClusterNetworkStatus, AskedWithin, ct);
+        var status = await session.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("network-status"), ("service", service)), ApiJsonContext.Default.ClusterNetworkStatus, QueryTimeout, ct);
         if (status.Missing.Count > 0)
             session.Printer.WriteWarning($"No response from {string.Join(", ", status.Missing)}.");
         return status;

@@ -16,19 +16,19 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
 {
     private const int TokenSeconds = 600;
     private const int JoinSeconds = 45;
-    private const string Again = "Fix the problem, then run the same command again: completed steps are skipped.";
+    private const string RetryHint = "Fix the problem, then run the same command again: completed steps are skipped.";
 
-    private static readonly TimeSpan Short = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan InstallWithin = TimeSpan.FromMinutes(20);
-    private static readonly TimeSpan CopyWithin = TimeSpan.FromMinutes(15);
-    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan InstallTimeout = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan CopyTimeout = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     public async Task<int> RunAsync(CancellationToken ct)
     {
         // First, so that nothing is changed on the machine if the cluster does not respond.
         var nodes = await FetchNodesAsync(ct);
-        var machine = RemoteMachine.Parse(await shell.RunAsync(RemoteScript.Inspect, [], null, throughSudo: false, Short, "Check that its login shell is a POSIX shell.", ct));
+        var machine = RemoteMachine.Parse(await shell.RunAsync(RemoteScript.Inspect, [], null, throughSudo: false, CommandTimeout, "Check that its login shell is a POSIX shell.", ct));
         ValidateMachine(machine, nodes);
         PrintStep("look", $"{machine.System}, {machine.Architecture}, {(machine.EngineVersion.Length > 0 ? $"engine {machine.EngineVersion}" : "no engine")}");
 
@@ -93,7 +93,7 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
         if (!request.MayInstall)
             throw new CliException(ExitCode.Error, $"{shell.Target} is missing {missing}, and --no-install is set.", "Install it on that machine: apt-get install docker.io nftables wireguard-tools (dnf install moby-engine nftables wireguard-tools, apk add docker nftables wireguard-tools-wg). Or remove --no-install.");
         if (machine.Installer.Length == 0)
-            throw new CliException(ExitCode.Error, $"{shell.Target} is missing {missing}, and has no apt-get, dnf or apk to install it.", "Install Docker Engine 20.10 or newer, nft and wg manually. " + Again);
+            throw new CliException(ExitCode.Error, $"{shell.Target} is missing {missing}, and has no apt-get, dnf or apk to install it.", "Install Docker Engine 20.10 or newer, nft and wg manually. " + RetryHint);
         if (session.IsDryRun)
         {
             PrintStep("docker", $"would install the missing packages with {machine.Installer} and start Docker");
@@ -101,8 +101,8 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
         }
 
         var version = await shell.RunAsync(
-            RemoteScript.InstallDocker, [machine.Installer], null, machine.ThroughSudo, InstallWithin,
-            $"Install Docker on that machine manually (the distribution's package, or docs.docker.com/engine/install). {Again}", ct);
+            RemoteScript.InstallDocker, [machine.Installer], null, machine.ThroughSudo, InstallTimeout,
+            $"Install Docker on that machine manually (the distribution's package, or docs.docker.com/engine/install). {RetryHint}", ct);
         PrintStep("docker", $"{version.Split('\n')[^1]}, installed and started");
     }
 
@@ -123,7 +123,7 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
 
         await using var file = File.OpenRead(binary.Path);
         await shell.RunAsync(
-            RemoteScript.PutBinary, [binary.Hash], file, machine.ThroughSudo, CopyWithin, $"Check that the disk of /usr/local/bin has free space and that the binary is for {machine.Architecture}. {Again}", ct);
+            RemoteScript.PutBinary, [binary.Hash], file, machine.ThroughSudo, CopyTimeout, $"Check that the disk of /usr/local/bin has free space and that the binary is for {machine.Architecture}. {RetryHint}", ct);
         PrintStep("binary", $"/usr/local/bin/gantry, {ByteSizeFormatter.Format(binary.Bytes)} copied");
     }
 
@@ -136,13 +136,13 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
         {
             var script = machine.HasSystemd ? RemoteScript.StartWithSystemd : RemoteScript.StartWithoutSystemd;
             using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{made.Text}\n{(machine.HasSystemd ? RemoteScript.ReadResource("gantry-worker.service") : "")}"));
-            await shell.RunAsync(script, [manager, request.Name ?? ""], input, machine.ThroughSudo, Short, Again, ct);
+            await shell.RunAsync(script, [manager, request.Name ?? ""], input, machine.ThroughSudo, CommandTimeout, RetryHint, ct);
             PrintStep("start", machine.HasSystemd
                 ? "gantry-worker.service, enabled at boot"
                 : "gantry worker, log in /var/log/gantry-worker.log; there is no systemd, so configure your init system to run 'gantry worker' at boot");
             var id = await shell.RunAsync(
-                RemoteScript.AwaitJoin, [$"{JoinSeconds}"], null, machine.ThroughSudo, Short + TimeSpan.FromSeconds(JoinSeconds),
-                $"Check that the machine can reach {manager}: run gantry doctor --manager {manager} on it. Use --join to set another address. {Again}", ct);
+                RemoteScript.AwaitJoin, [$"{JoinSeconds}"], null, machine.ThroughSudo, CommandTimeout + TimeSpan.FromSeconds(JoinSeconds),
+                $"Check that the machine can reach {manager}: run gantry doctor --manager {manager} on it. Use --join to set another address. {RetryHint}", ct);
             PrintStep("join", $"{manager}, with a single-use token");
             return NodeId.Parse(id.Split('\n')[^1].Trim());
         }
@@ -175,14 +175,14 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
             var node = (await FetchNodesAsync(ct)).FirstOrDefault(n => n.Id == id);
             if (node is { State: NodeState.Ready })
                 return node;
-            if (session.Time.GetElapsedTime(start) > ReadyWithin)
+            if (session.Time.GetElapsedTime(start) > ReadyTimeout)
             {
                 throw new CliException(
-                    ExitCode.TimedOut, $"{shell.Target} joined as {node?.Name ?? id.ToString()}, but is not ready after {ReadyWithin.TotalSeconds:0} s: {node?.Problem ?? $"it is {node?.State}"}.",
+                    ExitCode.TimedOut, $"{shell.Target} joined as {node?.Name ?? id.ToString()}, but is not ready after {ReadyTimeout.TotalSeconds:0} s: {node?.Problem ?? $"it is {node?.State}"}.",
                     "Run gantry doctor on that machine to see what is wrong.");
             }
 
-            await Task.Delay(AskAgainAfter, session.Time, ct);
+            await Task.Delay(PollInterval, session.Time, ct);
         }
     }
 

@@ -6,7 +6,7 @@ namespace Gantry.Cli.Commands.Tasks;
 /// </summary>
 internal static class ExecArgumentSplitter
 {
-    private static readonly HashSet<string> TakeValue =
+    private static readonly HashSet<string> OptionsWithValue =
         ["--host", "-H", "--context", "--user", "-u", "--workdir", "-w", "--env", "-e", "--env-file"];
 
     /// <summary>Inserts <c>--</c> before the command to run in the container.</summary>
@@ -29,7 +29,7 @@ internal static class ExecArgumentSplitter
     {
         var i = from;
         while (i < args.Count && args[i].StartsWith('-') && args[i] != "--")
-            i += TakeValue.Contains(args[i]) ? 2 : 1;
+            i += OptionsWithValue.Contains(args[i]) ? 2 : 1;
         return i;
     }
 }

@@ -9,7 +9,7 @@ namespace Gantry.Cli.Commands.Usage;
 internal static class StatsCommand
 {
     // The server has new values every ten seconds.
-    private static readonly TimeSpan RefreshEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
 
     public static Command Create(SharedArguments parts)
     {
@@ -32,7 +32,7 @@ internal static class StatsCommand
                 return await PollingListPrinter.RunAsync(
                     session,
                     ServiceUsageTableDefinition.Create() with { Scope = names.Length > 0 ? usage => named.Contains(usage.Id.ToString()) : usage => usage.Latest is not null },
-                    session.Get(noStream) ? null : RefreshEvery,
+                    session.Get(noStream) ? null : RefreshInterval,
                     stop => session.Api.GetAsync(ApiPathBuilder.Build("usage", "services"), ApiJsonContext.Default.ListResponseServiceResourceUsage, stop),
                     _ => code,
                     ct);

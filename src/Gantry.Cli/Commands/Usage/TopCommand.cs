@@ -8,7 +8,7 @@ namespace Gantry.Cli.Commands.Usage;
 /// <summary><c>gantry top</c></summary>
 internal static class TopCommand
 {
-    private static readonly TimeSpan RefreshEvery = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
 
     public static Command Create(SharedArguments parts)
     {
@@ -18,7 +18,7 @@ internal static class TopCommand
             .WithAction(parts, (session, ct) => PollingListPrinter.RunAsync(
                 session,
                 TaskUsageTableDefinition.Create(),
-                session.Get(session.Common.Watch) ? RefreshEvery : null,
+                session.Get(session.Common.Watch) ? RefreshInterval : null,
                 stop => session.Api.GetAsync(
                     ApiPathBuilder.With(ApiPathBuilder.Build("usage", "tasks"), ("stack", session.Get(stack)), ("service", session.Get(service))), ApiJsonContext.Default.ListResponseTaskResourceUsage, stop),
                 usage => PrintMissing(session.Printer, usage),

@@ -26,7 +26,7 @@ internal static class CredentialCommands
         var ttl = new Option<string?>("--ttl") { Description = "Lifetime, 1m to 730d (default 90d)", HelpName = "DURATION" };
         return new Command("create", description).With(name, user, roles, ttl, parts.Common.DryRun).WithAction(parts, async (session, ct) =>
         {
-            var life = session.Get(ttl) is { } text ? (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds) : CreateCredentialRequest.DefaultLifeSeconds;
+            var life = session.Get(ttl) is { } text ? (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds) : CreateCredentialRequest.DefaultLifetimeSeconds;
             var request = new CreateCredentialRequest(kind, session.Get(name), session.Get(user), UserCommands.ParseRoles(session.GetAll(roles)), life);
             var made = await session.Api.CallAsync(ApiRequest.Post(session.BuildChangePath("credentials"), request, ApiJsonContext.Default.CreateCredentialRequest), ApiJsonContext.Default.NewCredential, ct);
             session.Printer.WriteLine(session.IsDryRun ? $"Would create {made.Credential.Name} for {made.Credential.User}, valid until {made.Credential.ExpiresAt:u}." : made.Text);

@@ -10,7 +10,7 @@ namespace Gantry.Cli.Commands.Volumes;
 internal static class VolumeRemovalCommands
 {
     // Measuring reads all files of all volumes.
-    private static readonly TimeSpan MeasuredWithin = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MeasureTimeout = TimeSpan.FromMinutes(10);
 
     public static Command CreateRm(SharedArguments parts)
     {
@@ -44,7 +44,7 @@ internal static class VolumeRemovalCommands
     /// <param name="isMeasured">With sizes.</param>
     public static async Task<IReadOnlyList<VolumeDiskUsage>> UsesAsync(CommandContext session, bool isMeasured, CancellationToken ct)
     {
-        var uses = await session.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("volume-uses"), ("size", ApiPathBuilder.FormatFlag(isMeasured))), ApiJsonContext.Default.VolumeDiskUsageResponse, MeasuredWithin, ct);
+        var uses = await session.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("volume-uses"), ("size", ApiPathBuilder.FormatFlag(isMeasured))), ApiJsonContext.Default.VolumeDiskUsageResponse, MeasureTimeout, ct);
         if (uses.Missing.Count > 0)
             session.Printer.WriteWarning($"No response from {string.Join(", ", uses.Missing)}: volumes on these nodes are not included.");
         return uses.Items;

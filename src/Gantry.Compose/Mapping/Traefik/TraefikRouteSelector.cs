@@ -10,7 +10,7 @@ namespace Gantry.Compose.Mapping.Traefik;
 internal static class TraefikRouteSelector
 {
     /// <summary>No request of a closed route reaches a port, but every route has one.</summary>
-    private static readonly IngressRoute Closed = new(80) { Deny = ["0.0.0.0/0", "::/0"] };
+    private static readonly IngressRoute DenyAllRoute = new(80) { Deny = ["0.0.0.0/0", "::/0"] };
 
     /// <param name="declared">The stack's own routes, which take precedence.</param>
     public static IEnumerable<(TraefikRouter Router, IngressRoute Route)> Select(List<TraefikRouter> routers, List<IngressRoute> declared)
@@ -30,7 +30,7 @@ internal static class TraefikRouteSelector
             from choice in choices
             group choice.Path by (choice.Router, choice.Tls, choice.AllowsHttp, choice.Host) into paths
             group paths by (paths.Key.Router, paths.Key.Tls, paths.Key.AllowsHttp, paths.Key.Host is null, string.Join(' ', paths)) into route
-            select (route.Key.Router, (route.Key.Router.Problem is null ? route.Key.Router.Route : Closed) with
+            select (route.Key.Router, (route.Key.Router.Problem is null ? route.Key.Router.Route : DenyAllRoute) with
             {
                 Hosts = [.. route.Select(paths => paths.Key.Host).OfType<string>()],
                 Paths = route.First().SequenceEqual(["/"]) ? [] : [.. route.First()],

@@ -12,7 +12,7 @@ namespace Gantry.Manager.Features.Cluster;
 /// </summary>
 internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider time)
 {
-    private const int Most = 100;
+    private const int MaxMoves = 100;
 
     /// <param name="dryRun">Only returns the moves that would be made.</param>
     public ValueTask<ObjectChangeOutcome<RebalancePlan>> RunAsync(RebalanceRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
@@ -22,8 +22,8 @@ internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider tim
     {
         if (condition.Check(tx.State) is { } stale)
             return new ObjectChangeOutcome<RebalancePlan>.PreconditionFailed(stale);
-        if (request.Moves is < 1 or > Most || request.PerService is < 1 or > Most)
-            return new ObjectChangeOutcome<RebalancePlan>.Rejected($"The number of tasks to move, in total and per service, must be from 1 to {Most}.");
+        if (request.Moves is < 1 or > MaxMoves || request.PerService is < 1 or > MaxMoves)
+            return new ObjectChangeOutcome<RebalancePlan>.Rejected($"The number of tasks to move, in total and per service, must be from 1 to {MaxMoves}.");
 
         var plan = RebalancePlan.Create(tx.State, request.Moves, request.PerService, now);
         Rebalancer.Put(tx, plan, actor, now);

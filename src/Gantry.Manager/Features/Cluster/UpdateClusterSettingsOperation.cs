@@ -11,10 +11,10 @@ namespace Gantry.Manager.Features.Cluster;
 /// <summary>Changes the cluster-wide settings. They apply from now on: tasks stay where they are, networks keep their subnets.</summary>
 internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvider time)
 {
-    private static readonly TimeSpan LeastLife = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinLifetime = TimeSpan.FromHours(1);
 
     /// <summary>The longest lifetime that browsers and operating systems accept for a certificate that is renewed.</summary>
-    private static readonly TimeSpan MostLife = TimeSpan.FromDays(825);
+    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(825);
 
     /// <param name="dryRun">Only returns the settings as they would be.</param>
     public ValueTask<ObjectChangeOutcome<ClusterSettings>> RunAsync(
@@ -61,7 +61,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             return "The strategy must be spread, binpack, roundrobin or epvm.";
         if (request.AddressPool is { } pool && SubnetPool.ValidatePool(pool, state.Nodes) is { } unusable)
             return unusable;
-        if (request.NodeCertificateLife is { } life && (life < LeastLife || life > MostLife))
+        if (request.NodeCertificateLife is { } life && (life < MinLifetime || life > MaxLifetime))
             return "The lifetime of node certificates must be from 1 hour to 825 days.";
         if (request.ImageRateMbits < 0)
             return "The image transfer rate must be a number of Mbit/s, or 0 for no limit.";

@@ -13,7 +13,7 @@ namespace Gantry.Manager.Features.Deployments;
 /// </summary>
 internal sealed class DeploymentStream(StateStore store, TimeProvider time)
 {
-    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
     public async Task RunAsync(HttpContext http, DeploymentId id, CancellationToken ct)
     {
@@ -34,7 +34,7 @@ internal sealed class DeploymentStream(StateStore store, TimeProvider time)
             if (now is not { State: DeploymentState.Running })
                 return;
             shown = now;
-            if (!await store.TryWaitForChangeAsync(state.Revision, KeepAlive, time, ct))
+            if (!await store.TryWaitForChangeAsync(state.Revision, KeepAliveInterval, time, ct))
                 await events.SendKeepAliveAsync(state.Revision, ct);
         }
     }

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Features.Events;
 /// <summary>Streams events to one client as they happen.</summary>
 internal sealed class EventFeedStream(StateStore store, TimeProvider time, EventFilter filter)
 {
-    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
     /// <param name="query">Selects the events sent first.</param>
     public async Task RunAsync(HttpContext http, EventQuery query, CancellationToken ct)
@@ -35,7 +35,7 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
             }
 
             await events.FlushAsync(ct);
-            if (!await store.TryWaitForChangeAsync(at, KeepAlive, time, ct))
+            if (!await store.TryWaitForChangeAsync(at, KeepAliveInterval, time, ct))
                 await events.SendKeepAliveAsync(at, ct);
         }
     }

@@ -10,7 +10,7 @@ namespace Gantry.Manager.Features.Events;
 /// <param name="epoch">The epoch of the store.</param>
 internal sealed class EventLogTamperingCollector(long epoch)
 {
-    private const int MostProblems = 100;
+    private const int MaxProblems = 100;
 
     private readonly List<EventLogTampering> _problems = [];
     private EventBatchRow? _first;
@@ -63,7 +63,7 @@ internal sealed class EventLogTamperingCollector(long epoch)
 
     private void Open(EventLogTampering problem)
     {
-        if (_problems.Count < MostProblems)
+        if (_problems.Count < MaxProblems)
             _problems.Add(problem);
     }
 

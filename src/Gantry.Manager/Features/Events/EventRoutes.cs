@@ -11,7 +11,7 @@ namespace Gantry.Manager.Features.Events;
 internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVerifier verifier) : IApiRoutes
 {
     private const int DefaultLimit = 100;
-    private const int MostAtOnce = 10_000;
+    private const int MaxBatchSize = 10_000;
 
     public void Map(ApiRouteTable routes)
     {
@@ -38,7 +38,7 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
                     ("stack", "Only return events of this stack."),
                     ("service", "Only return events of this service: SERVICE or STACK_SERVICE."),
                     ("type", "Only return events whose type starts with this text, for example stack. for all stack events. Separate several values with commas."),
-                    ("limit", $"Maximum number of events to return ({DefaultLimit} by default, at most {MostAtOnce}). If more events match, only the newest are returned."),
+                    ("limit", $"Maximum number of events to return ({DefaultLimit} by default, at most {MaxBatchSize}). If more events match, only the newest are returned."),
                     ("watch", "If true, streams new events as server-sent events."),
                 ],
             },
@@ -59,7 +59,7 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
     }
 
     private static EventQuery ParseQuery(HttpContext http, StateStore store) =>
-        new(ClusterRevision.None with { Epoch = store.Current.Revision.Epoch }, http.GetQueryNumber("limit", MostAtOnce) ?? DefaultLimit)
+        new(ClusterRevision.None with { Epoch = store.Current.Revision.Epoch }, http.GetQueryNumber("limit", MaxBatchSize) ?? DefaultLimit)
         {
             // A revision is not a time: it is where a watch resumes.
             Since = ClusterRevision.TryParse(http.GetQueryText("since"), out _) && http.WantsEvents ? null : http.GetQueryTime("since"),

@@ -6,15 +6,15 @@ namespace Gantry.Manager.Features.Events;
 /// <summary>Decides how the chain of seals grows and where it ends. Pure.</summary>
 internal static class EventSealChain
 {
-    public const int EventsKept = 100_000;
-    public static readonly TimeSpan EventsKeptFor = TimeSpan.FromDays(14);
+    public const int MaxRetainedEvents = 100_000;
+    public static readonly TimeSpan EventRetention = TimeSpan.FromDays(14);
 
     // Events expire with their seal: a quiet cluster would keep them for months until the seal was full.
-    private static readonly TimeSpan LongestSpan = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxSpan = TimeSpan.FromDays(1);
 
     /// <summary>How many commits fit into the next seal.</summary>
     /// <param name="last">The newest seal.</param>
-    public static int GetNextCapacity(EventSeal? last, DateTimeOffset now, EventSealSigner key) => last is not null && CanExtend(last, now, key) ? EventSealSigner.GetRemainingCapacity(last) : EventSealSigner.MostMarks;
+    public static int GetNextCapacity(EventSeal? last, DateTimeOffset now, EventSealSigner key) => last is not null && CanExtend(last, now, key) ? EventSealSigner.GetRemainingCapacity(last) : EventSealSigner.MaxMarks;
 
     /// <summary>Seals more events: in the newest seal, or in a new one after it.</summary>
     /// <param name="rows">What was stored after <paramref name="last"/>, at least one and as many as fit.</param>
@@ -42,7 +42,7 @@ internal static class EventSealChain
             // Otherwise whoever can write the store could let events expire early, by the time or number in a seal.
             if (seals[i].Events == 0 || !key.IsSound(seals[i]))
                 continue;
-            if (newer >= EventsKept || seals[i].Newest < now - EventsKeptFor)
+            if (newer >= MaxRetainedEvents || seals[i].Newest < now - EventRetention)
                 return i + 1;
             newer += seals[i].Events;
         }
@@ -58,7 +58,7 @@ internal static class EventSealChain
 
     // A tampered seal is left unchanged: a new MAC would make it look valid.
     private static bool CanExtend(EventSeal last, DateTimeOffset now, EventSealSigner key) =>
-        !EventSealSigner.IsFull(last) && (last.Events == 0 || last.Oldest > now - LongestSpan) && FindTruncationTime(last, key) is null && key.IsSound(last);
+        !EventSealSigner.IsFull(last) && (last.Events == 0 || last.Oldest > now - MaxSpan) && FindTruncationTime(last, key) is null && key.IsSound(last);
 
     private static EventSeal CreateSeal(EventSeal? last, DateTimeOffset at, EventSealSigner key)
     {

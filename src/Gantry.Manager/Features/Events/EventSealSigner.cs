@@ -16,7 +16,7 @@ namespace Gantry.Manager.Features.Events;
 internal sealed class EventSealSigner
 {
     /// <summary>Commits for which a seal has room: 4 KiB of marks, which are written again with each addition.</summary>
-    public const int MostMarks = 256;
+    public const int MaxMarks = 256;
 
     private const int MarkLength = 16;
     private const int DistanceLength = sizeof(uint);
@@ -93,10 +93,10 @@ internal sealed class EventSealSigner
     public static IEnumerable<(long Revision, byte[] Mark)> GetMarks(EventSeal seal) =>
         seal.Marks.Chunk(MarkLength).Select(mark => (seal.After + BinaryPrimitives.ReadUInt32LittleEndian(mark), mark));
 
-    public static bool IsFull(EventSeal seal) => seal.Marks.Length >= MostMarks * MarkLength;
+    public static bool IsFull(EventSeal seal) => seal.Marks.Length >= MaxMarks * MarkLength;
 
     /// <summary>How many more commits fit.</summary>
-    public static int GetRemainingCapacity(EventSeal seal) => MostMarks - (seal.Marks.Length / MarkLength);
+    public static int GetRemainingCapacity(EventSeal seal) => MaxMarks - (seal.Marks.Length / MarkLength);
 
     private byte[] ComputeMac(EventSeal seal)
     {

@@ -11,10 +11,10 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
     /// Events younger than this can be changed unnoticed by somebody who can write the store. Each seal is one more commit,
     /// so it must not follow every event.
     /// </summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SealInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>How late old events are removed when nothing else happens.</summary>
-    private static readonly TimeSpan LongestPeriod = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(10);
 
     private readonly TimeProvider _time = time;
 
@@ -24,11 +24,11 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
         {
             for (long removed = 0; ;)
             {
-                await Task.Delay(Pause, _time, leadership);
+                await Task.Delay(SealInterval, _time, leadership);
                 var seen = store.Current.Revision;
                 await SealAsync(leadership);
                 removed = await RemoveExpiredAsync(removed, leadership);
-                await store.TryWaitForChangeAsync(seen, LongestPeriod, _time, leadership);
+                await store.TryWaitForChangeAsync(seen, MaxInterval, _time, leadership);
             }
         }
         catch (OperationCanceledException) when (leadership.IsCancellationRequested)

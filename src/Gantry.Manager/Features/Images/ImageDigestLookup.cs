@@ -18,12 +18,12 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
     /// Maximum concurrent look-ups. Each takes one or two requests to a registry; more at once could look like an
     /// attack.
     /// </summary>
-    private const int AtOnce = 4;
+    private const int MaxConcurrency = 4;
 
-    private const int LongestAnswer = 16_384;
+    private const int MaxResponseBytes = 16_384;
 
     // Timeout for all images together: a deploy with more images does not wait longer.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(30);
 
     /// <param name="images">Names as written in files.</param>
     /// <param name="logins">Logins sent with the request; for other hosts those stored in the cluster are used.</param>
@@ -33,9 +33,9 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
         if (asked.Count == 0)
             return ResolvedImages.None;
 
-        using var patience = new CancellationTokenSource(Patience, time);
+        using var patience = new CancellationTokenSource(LookupTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
-        using var turns = new SemaphoreSlim(AtOnce);
+        using var turns = new SemaphoreSlim(MaxConcurrency);
         var answers = await Task.WhenAll(asked.Select(ResolveThrottledAsync));
 
         var digests = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -66,7 +66,7 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
-                return new ResolvedImage(Digest: null, $"No response within {Patience.TotalSeconds:0} s.");
+                return new ResolvedImage(Digest: null, $"No response within {LookupTimeout.TotalSeconds:0} s.");
             }
         }
     }
@@ -82,7 +82,7 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
         try
         {
             var answer = await streams.ReadAsync(
-                node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ResolveImage) { Image = image, Login = login }, LongestAnswer, ct);
+                node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ResolveImage) { Image = image, Login = login }, MaxResponseBytes, ct);
             return answer.Length > 0 ? JsonWithoutDefaults.Read<ResolvedImage>(answer.Span) : CreateNoResponseResult(node);
         }
         catch (Exception failure) when (failure is WorkerConnectionException or IOException or JsonException)

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Features.Images;
 /// <summary>Passes an image from a client to a node; other nodes get it from there when they need it.</summary>
 internal sealed class ImageUploadRelay(ControlApiDependencies api)
 {
-    private static readonly TimeSpan ListedWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ListingTimeout = TimeSpan.FromSeconds(5);
 
     public async Task RunAsync(HttpContext http, CancellationToken ct)
     {
@@ -48,7 +48,7 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
     // Other nodes find it only then, and a deploy may follow at once.
     private async Task WaitUntilListedAsync(NodeId node, string image, string id, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(ListedWithin, api.Time);
+        using var patience = new CancellationTokenSource(ListingTimeout, api.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         while (api.Store.Current is var state && state.FindImageInventory(node)?.Find(image)?.Id != id && !patience.IsCancellationRequested)
             await api.Store.WaitForChangeAsync(state.Revision, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

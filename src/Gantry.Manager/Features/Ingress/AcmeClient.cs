@@ -12,16 +12,16 @@ namespace Gantry.Manager.Features.Ingress;
 internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, TimeProvider time)
 {
     /// <summary>The server asks for a file on port 80.</summary>
-    public const string OverHttp = "http-01";
+    public const string HttpChallenge = "http-01";
 
     /// <summary>The server looks at a certificate on port 443.</summary>
-    public const string OverTls = "tls-alpn-01";
+    public const string TlsAlpnChallenge = "tls-alpn-01";
 
-    private const int MostTries = 4;
-    private static readonly TimeSpan PollPeriod = TimeSpan.FromSeconds(1);
+    private const int MaxAttempts = 4;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a server may take to check a host or to issue a certificate.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromMinutes(2);
 
     private JsonNode? _addresses;
     private string? _account;
@@ -31,7 +31,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     public string GetKeyAuthorization(string token) => $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(GetPublicJwk().ToJsonString())))}";
 
     /// <summary>Obtains a certificate for one host.</summary>
-    /// <param name="way"><see cref="OverHttp"/> or <see cref="OverTls"/>.</param>
+    /// <param name="way"><see cref="HttpChallenge"/> or <see cref="TlsAlpnChallenge"/>.</param>
     /// <param name="prove">Makes the answer to a token available at the host.</param>
     /// <param name="request">The signing request, DER.</param>
     /// <returns>The certificate and its intermediates, PEM.</returns>
@@ -78,9 +78,9 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
             var status = GetRequiredString(found, "status");
             if (status == wanted)
                 return found;
-            if (status is "invalid" or "deactivated" or "expired" or "revoked" || time.GetElapsedTime(since) > Patience)
+            if (status is "invalid" or "deactivated" or "expired" or "revoked" || time.GetElapsedTime(since) > PollTimeout)
                 throw new AcmeException(FindErrorDetail(found) ?? $"The ACME server did not complete the request: the status is {status}.") { IsUnproven = isProof };
-            await Task.Delay(PollPeriod, time, ct);
+            await Task.Delay(PollInterval, time, ct);
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
 
                 // Servers may invalidate a nonce at any time and expect the client to retry.
                 var isForgotten = problem["type"]?.ToString().EndsWith(":badNonce", StringComparison.Ordinal) is true;
-                if (!isForgotten || attempt == MostTries)
+                if (!isForgotten || attempt == MaxAttempts)
                     throw ToException(response, problem);
             }
         }

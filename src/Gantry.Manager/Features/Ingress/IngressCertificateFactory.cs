@@ -9,7 +9,7 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Makes and reads certificates for web servers. ECDSA P-256.</summary>
 internal static class IngressCertificateFactory
 {
-    private const string ServerUse = "1.3.6.1.5.5.7.3.1";
+    private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1";
     private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(90);
 
@@ -21,7 +21,7 @@ internal static class IngressCertificateFactory
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-        using var made = request.CreateSelfSigned(now - ClusterCertificateAuthority.Backdated, now + AuthorityLifetime);
+        using var made = request.CreateSelfSigned(now - ClusterCertificateAuthority.BackdateMargin, now + AuthorityLifetime);
         return Read(new StoredIngressCertificate(GeneratedIngressCertificateNames.Authority, IngressCertificateSource.Authority, now), made.ExportCertificatePem(), pair.ExportPkcs8PrivateKeyPem(), box);
     }
 
@@ -33,10 +33,10 @@ internal static class IngressCertificateFactory
         var request = CreateRequest(host, pair);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerUse)], false));
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerAuthOid)], false));
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         var until = now + Lifetime < authority.ValidUntil ? now + Lifetime : authority.ValidUntil;
-        using var signed = request.Create(issuer, now - ClusterCertificateAuthority.Backdated, until, RandomNumberGenerator.GetBytes(16));
+        using var signed = request.Create(issuer, now - ClusterCertificateAuthority.BackdateMargin, until, RandomNumberGenerator.GetBytes(16));
         return Read(before, signed.ExportCertificatePem(), pair.ExportPkcs8PrivateKeyPem(), box) with { UpdatedAt = now };
     }
 

@@ -21,15 +21,15 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
     private const int HttpsPort = 443;
 
     /// <summary>Limits the loop's frequency: the store changes often, and certificates are not urgent.</summary>
-    private static readonly TimeSpan ShortestPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan LongestPeriod = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>The time allowed for a new challenge to reach every ingress, including those on busy nodes.</summary>
-    private static readonly TimeSpan Spreading = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PropagationDelay = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromHours(6);
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromHours(6);
 
     private readonly TimeProvider _time = time;
 
@@ -56,7 +56,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
                     await DropUnneededAsync(state, leadership);
                 }
 
-                await Task.Delay(ShortestPeriod, _time, leadership);
+                await Task.Delay(MinInterval, _time, leadership);
                 await WaitForChangeAsync(state, obtaining, leadership);
             }
         }
@@ -66,11 +66,11 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         }
     }
 
-    /// <summary>Waits for a change of the store, for the end of an attempt that runs, and no longer than <see cref="LongestPeriod"/>.</summary>
+    /// <summary>Waits for a change of the store, for the end of an attempt that runs, and no longer than <see cref="MaxInterval"/>.</summary>
     private async Task WaitForChangeAsync(Snapshot state, Task obtaining, CancellationToken ct)
     {
         using var longest = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        longest.CancelAfter(LongestPeriod);
+        longest.CancelAfter(MaxInterval);
         var changed = store.WaitForChangeAsync(state.Revision, longest.Token);
         await (obtaining.IsCompleted ? changed : Task.WhenAny(changed, obtaining)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await longest.CancelAsync();
@@ -114,7 +114,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
     private async Task<string> ObtainAsync(RequiredIngressCertificate need, AcmeClient client, byte[] request, CancellationToken ct)
     {
         var failures = new List<string>();
-        foreach (var (way, port) in new[] { (AcmeClient.OverHttp, HttpPort), (AcmeClient.OverTls, HttpsPort) })
+        foreach (var (way, port) in new[] { (AcmeClient.HttpChallenge, HttpPort), (AcmeClient.TlsAlpnChallenge, HttpsPort) })
         {
             if (RequiredIngressCertificateFinder.FindPublisher(store.Current, port) is { } other)
             {
@@ -124,7 +124,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
 
             try
             {
-                return await client.ObtainAsync(need.Host, acme.Email, way, token => PublishChallengeAsync(need, new AcmeChallenge(token, client.GetKeyAuthorization(token)) { TlsHost = way == AcmeClient.OverTls ? need.Host : null }, ct), request, ct);
+                return await client.ObtainAsync(need.Host, acme.Email, way, token => PublishChallengeAsync(need, new AcmeChallenge(token, client.GetKeyAuthorization(token)) { TlsHost = way == AcmeClient.TlsAlpnChallenge ? need.Host : null }, ct), request, ct);
             }
             catch (AcmeException unproven) when (unproven.IsUnproven)
             {
@@ -138,7 +138,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
     private async Task PublishChallengeAsync(RequiredIngressCertificate need, AcmeChallenge challenge, CancellationToken ct)
     {
         await store.UpdateAsync(tx => tx.Put(GetOrCreateCertificate(tx, need) with { Challenges = [challenge] }), ct);
-        await Task.Delay(Spreading, _time, ct);
+        await Task.Delay(PropagationDelay, _time, ct);
     }
 
     /// <returns>A sentence.</returns>
@@ -157,8 +157,8 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
 
     private StoredIngressCertificate WithFailure(StoredIngressCertificate known, string reason, TimeSpan asked)
     {
-        var wait = FirstRetry * Math.Pow(2, Math.Min(known.Failures, 10));
-        wait = wait > LongestRetry ? LongestRetry : wait;
+        var wait = InitialRetryDelay * Math.Pow(2, Math.Min(known.Failures, 10));
+        wait = wait > MaxRetryDelay ? MaxRetryDelay : wait;
         return known with { Problem = reason, Failures = known.Failures + 1, RetryAt = _time.GetUtcNow() + (asked > wait ? asked : wait), Challenges = [] };
     }
 

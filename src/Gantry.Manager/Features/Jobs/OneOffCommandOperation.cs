@@ -15,7 +15,7 @@ namespace Gantry.Manager.Features.Jobs;
 internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, TimeProvider time)
 {
     // An open container waits for commands until it is stopped.
-    private static readonly IReadOnlyList<string> Wait = ["sleep", "2147483647"];
+    private static readonly IReadOnlyList<string> SleepCommand = ["sleep", "2147483647"];
 
     public ValueTask<ObjectChangeOutcome<JobRun>> RunAsync(ServiceId id, OneOffCommandRequest request, ServiceEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct) =>
         store.UpdateAsync(
@@ -29,7 +29,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
     /// Whether the service is an idle container that waits for commands from a client, which may disconnect without
     /// notice.
     /// </summary>
-    public static bool IsOpen(Service service) => service.OneOffOf is not null && service.Container.Command?.SequenceEqual(Wait) == true;
+    public static bool IsOpen(Service service) => service.OneOffOf is not null && service.Container.Command?.SequenceEqual(SleepCommand) == true;
 
     internal static ObjectChangeOutcome<JobRun> Apply(ChangeContext context, ServiceId id, OneOffCommandRequest request, ServiceEtagPrecondition condition)
     {
@@ -61,7 +61,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
         var spec = service.Spec;
         var container = service.Container with
         {
-            Command = request.IsOpen ? Wait : request.Command,
+            Command = request.IsOpen ? SleepCommand : request.Command,
             HealthCheck = new HealthCheck(["NONE"]),
             Probes = [],
             PreStart = [],

@@ -8,12 +8,12 @@ namespace Gantry.Manager.Features.Networks;
 /// <summary>Collects the network state of all nodes and finds inconsistencies.</summary>
 internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
 {
-    private const int LongestAnswer = 1 << 24;
+    private const int MaxResponseBytes = 1 << 24;
 
     /// <param name="service">Full name; null: all services.</param>
     public async Task<ClusterNetworkStatus> ReadAsync(string? service, CancellationToken ct)
     {
-        var answers = await NodeQueryResults<NodeNetworkStatus>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.NetworkStatus), LongestAnswer, ct);
+        var answers = await NodeQueryResults<NodeNetworkStatus>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.NetworkStatus), MaxResponseBytes, ct);
         var known = answers.All.Select(a => a.Answer with { Node = a.Node.Name }).ToList();
         return new ClusterNetworkStatus(
             known,

@@ -9,7 +9,7 @@ namespace Gantry.Manager.Features.Nodes;
 /// <summary>Records which node tried to access something that belongs to another. Repeated attempts must not flood the events.</summary>
 internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimeProvider time, ILogger<DeniedNodeRequestRecorder> log)
 {
-    private static readonly TimeSpan Apart = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<(NodeId Node, string Kind), long> _recorded = [];
 
@@ -44,7 +44,7 @@ internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimePr
             // Older entries no longer limit anything.
             foreach (var (refusal, at) in _recorded)
             {
-                if (time.GetElapsedTime(at, now) >= Apart)
+                if (time.GetElapsedTime(at, now) >= MinInterval)
                     _recorded.Remove(refusal);
             }
 

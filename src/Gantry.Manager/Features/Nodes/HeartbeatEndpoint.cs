@@ -16,15 +16,15 @@ namespace Gantry.Manager.Features.Nodes;
 /// </summary>
 internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, Caller?> authenticate, ClusterCertificateAuthority authority, DeniedNodeRequestRecorder refusals, NodeRateLimiter quota)
 {
-    private const int LongestHeartbeat = 1_024;
+    private const int MaxHeartbeatLength = 1_024;
 
-    private static readonly HeartbeatResponse Heard = new();
-    private static readonly byte[] HeardLine = [.. JsonWithoutDefaults.WriteBytes(Heard), (byte)'\n'];
+    private static readonly HeartbeatResponse Acknowledgement = new();
+    private static readonly byte[] AcknowledgementLine = [.. JsonWithoutDefaults.WriteBytes(Acknowledgement), (byte)'\n'];
 
     /// <summary>Returns when the worker has disconnected or must disconnect.</summary>
     public async Task HandleAsync(HttpContext http, NodeId node, CancellationToken ct)
     {
-        var told = Heard;
+        var told = Acknowledgement;
         while (true)
         {
             var read = await http.Request.BodyReader.ReadAsync(ct);
@@ -41,7 +41,7 @@ internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, C
             }
 
             http.Request.BodyReader.AdvanceTo(rest.Start, rest.End);
-            if (read.IsCompleted || rest.Length > LongestHeartbeat)
+            if (read.IsCompleted || rest.Length > MaxHeartbeatLength)
                 return;
         }
     }
@@ -55,7 +55,7 @@ internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, C
             if (!quota.TryAcquire(node))
             {
                 refusals.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
-                return CreateRejection(NodeRateLimiter.Wait);
+                return CreateRejection(NodeRateLimiter.RetryMessage);
             }
 
             var answer = await link.SendHeartbeatAsync(node, JsonWithoutDefaults.Read<Heartbeat>(line.ToArray()), ct);
@@ -80,7 +80,7 @@ internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, C
         // This is nearly always the case.
         if (answer == told)
         {
-            to.Write(HeardLine);
+            to.Write(AcknowledgementLine);
             return;
         }
 

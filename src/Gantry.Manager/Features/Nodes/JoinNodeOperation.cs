@@ -16,7 +16,7 @@ namespace Gantry.Manager.Features.Nodes;
 /// </summary>
 internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, ClusterCertificateAuthority authority, Func<IReadOnlyList<string>> managers, TimeProvider time)
 {
-    private const int LongestName = 63;
+    private const int MaxNameLength = 63;
 
     private readonly NodeCertificateIssuer _signer = new(authority, () => store.Current.Settings.NodeCertificateLife, time);
 
@@ -24,8 +24,8 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
     {
         if (NodeCertificateIssuer.ComputeKeyHash(request.SigningRequest) is not { } key)
             return new NodeJoinOutcome.Invalid("The certificate signing request is invalid or not signed with its own key.");
-        if (request.Hostname.Length is 0 or > LongestName || !request.Hostname.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))
-            return new NodeJoinOutcome.Invalid($"Invalid node name '{SanitizeName(request.Hostname)}': use at most {LongestName} letters, digits, '.', '_' and '-' (set it with gantry worker --name).");
+        if (request.Hostname.Length is 0 or > MaxNameLength || !request.Hostname.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))
+            return new NodeJoinOutcome.Invalid($"Invalid node name '{SanitizeName(request.Hostname)}': use at most {MaxNameLength} letters, digits, '.', '_' and '-' (set it with gantry worker --name).");
 
         return await store.UpdateAsync(tx => Apply(tx, request, key), ct);
     }
@@ -122,7 +122,7 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
         _ => throw new ArgumentOutOfRangeException(nameof(role), role, "No such role."),
     };
 
-    private static string SanitizeName(string name) => new([.. name.Take(LongestName).Where(c => !char.IsControl(c))]);
+    private static string SanitizeName(string name) => new([.. name.Take(MaxNameLength).Where(c => !char.IsControl(c))]);
 }
 
 /// <summary>The result of a machine's request to join. A closed set: the constructor is private.</summary>

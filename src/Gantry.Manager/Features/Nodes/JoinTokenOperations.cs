@@ -13,9 +13,9 @@ namespace Gantry.Manager.Features.Nodes;
 internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, ClusterCertificateAuthority authority, TimeProvider time)
 {
     private const int SecretBytes = 16;
-    private const int MostUses = 1_000;
-    private static readonly TimeSpan LeastLife = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan MostLife = TimeSpan.FromDays(365);
+    private const int MaxUses = 1_000;
+    private static readonly TimeSpan MinLifetime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(365);
 
     /// <returns>The token and its text for the machine; the text is never shown again.</returns>
     public async ValueTask<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>> CreateAsync(
@@ -60,9 +60,9 @@ internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, Clu
     {
         if (role != NodeRole.Worker)
             return "Machines can only join as workers: a cluster that stores its state in SQLite has a single manager.";
-        if (life < LeastLife || life > MostLife)
+        if (life < MinLifetime || life > MaxLifetime)
             return "The lifetime of a join token must be from 1 minute to 365 days.";
-        return uses is >= 1 and <= MostUses ? null : $"A join token can be valid for 1 to {MostUses} machines.";
+        return uses is >= 1 and <= MaxUses ? null : $"A join token can be valid for 1 to {MaxUses} machines.";
     }
 
     // A week after a token has expired, nobody needs to know any more why it does not work.

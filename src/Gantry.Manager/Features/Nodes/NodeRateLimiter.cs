@@ -12,23 +12,23 @@ internal sealed class NodeRateLimiter(TimeProvider time)
     /// Requests per second. A worker sends one heartbeat a second and reports when something happens, one of each at a
     /// time.
     /// </summary>
-    private const double PerSecond = 50;
+    private const double RequestsPerSecond = 50;
 
     /// <summary>Maximum burst: a node with hundreds of tasks that all end at once needs a few reports, not hundreds.</summary>
-    private const double Most = 200;
+    private const double MaxBurst = 200;
 
     public const string Flood = "The node sent too many requests and was throttled.";
-    public const string Wait = "Too many requests from this node: wait a second.";
+    public const string RetryMessage = "Too many requests from this node: wait a second.";
 
     private readonly ConcurrentDictionary<NodeId, TokenBucket> _buckets = new();
 
     public bool TryAcquire(NodeId node)
     {
         var now = time.GetTimestamp();
-        var bucket = _buckets.GetOrAdd(node, _ => new TokenBucket(Most, now));
+        var bucket = _buckets.GetOrAdd(node, _ => new TokenBucket(MaxBurst, now));
         lock (bucket)
         {
-            bucket.Left = Math.Min(Most, bucket.Left + (time.GetElapsedTime(bucket.At, now).TotalSeconds * PerSecond));
+            bucket.Left = Math.Min(MaxBurst, bucket.Left + (time.GetElapsedTime(bucket.At, now).TotalSeconds * RequestsPerSecond));
             bucket.At = now;
             if (bucket.Left < 1)
                 return false;

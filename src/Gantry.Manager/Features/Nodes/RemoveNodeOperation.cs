@@ -12,7 +12,7 @@ namespace Gantry.Manager.Features.Nodes;
 /// </summary>
 internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
 {
-    private const int VolumesNamed = 5;
+    private const int MaxVolumesShown = 5;
 
     /// <param name="force">Remove it even if something would be lost.</param>
     /// <param name="dryRun">Only returns the node that would be removed.</param>
@@ -56,7 +56,7 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
         if (volumes.Count == 0)
             return null;
         var (noun, them) = volumes.Count == 1 ? ("volume", "it") : ("volumes", "them");
-        var more = volumes.Count > VolumesNamed ? $" and {volumes.Count - VolumesNamed} more" : "";
-        return $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(VolumesNamed))}{more}: after the removal, services that use {them} wait until you restore a backup or reset {them}. Move the data first with 'gantry volume move', or retry with --force.";
+        var more = volumes.Count > MaxVolumesShown ? $" and {volumes.Count - MaxVolumesShown} more" : "";
+        return $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(MaxVolumesShown))}{more}: after the removal, services that use {them} wait until you restore a backup or reset {them}. Move the data first with 'gantry volume move', or retry with --force.";
     }
 }

@@ -11,8 +11,8 @@ namespace Gantry.Manager.Features.Nodes;
 /// <summary>Changes a node's settings: whether it accepts tasks, and its labels.</summary>
 internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider time)
 {
-    private const int MostLabels = 100;
-    private const int LongestLabel = 256;
+    private const int MaxLabels = 100;
+    private const int MaxLabelLength = 256;
 
     /// <param name="dryRun">Only returns the node as it would be.</param>
     public ValueTask<ObjectChangeOutcome<Node>> RunAsync(NodeId id, NodeUpdateRequest request, NodeEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
@@ -28,8 +28,8 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             return new ObjectChangeOutcome<Node>.Rejected(problem);
 
         var labels = MergeLabels(node, request);
-        if (labels.Count > MostLabels || labels.Any(l => l.Key.Length is 0 or > LongestLabel || l.Value.Length > LongestLabel))
-            return new ObjectChangeOutcome<Node>.Rejected($"A node can have at most {MostLabels} labels, with names and values of at most {LongestLabel} characters and no empty names.");
+        if (labels.Count > MaxLabels || labels.Any(l => l.Key.Length is 0 or > MaxLabelLength || l.Value.Length > MaxLabelLength))
+            return new ObjectChangeOutcome<Node>.Rejected($"A node can have at most {MaxLabels} labels, with names and values of at most {MaxLabelLength} characters and no empty names.");
 
         var next = node with { Availability = request.Availability ?? node.Availability };
         if (!labels.SequenceEqual(node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal)))

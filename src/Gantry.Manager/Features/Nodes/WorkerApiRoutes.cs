@@ -22,7 +22,7 @@ namespace Gantry.Manager.Features.Nodes;
 internal sealed class WorkerApiRoutes(
     IManagerClient link, JoinNodeOperation admission, ClusterCertificateAuthority authority, StateStore store, HeartbeatEndpoint pulses, DeniedNodeRequestRecorder refusals, NodeRateLimiter quota)
 {
-    private const string Own = "/v1/link/{node}";
+    private const string NodeRoutePrefix = "/v1/link/{node}";
     private static readonly byte[] NewLine = "\n"u8.ToArray();
 
     public void Map(ApiRouteTable routes)
@@ -61,7 +61,7 @@ internal sealed class WorkerApiRoutes(
     }
 
     private void MapNodeRoute(ApiRouteTable routes, string method, string name, string summary, Func<HttpContext, NodeId, CancellationToken, Task> answer) =>
-        routes.MapWorkerRoute(method, $"{Own}/{name}", AccessLevel.Node, summary, async (http, ct) =>
+        routes.MapWorkerRoute(method, $"{NodeRoutePrefix}/{name}", AccessLevel.Node, summary, async (http, ct) =>
         {
             var caller = http.Caller;
             var node = caller.Node ?? throw new InvalidOperationException("The caller of a worker route is not a node.");
@@ -69,7 +69,7 @@ internal sealed class WorkerApiRoutes(
             {
                 refusals.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
                 http.Response.Headers.RetryAfter = "1";
-                throw ApiProblemFactory.CreateTooManyRequests(NodeRateLimiter.Wait);
+                throw ApiProblemFactory.CreateTooManyRequests(NodeRateLimiter.RetryMessage);
             }
 
             if (caller.Authority is { } authority)

@@ -12,8 +12,8 @@ namespace Gantry.Manager.Features.Registries;
 /// <summary>Tests a registry login on a node and stores it, encrypted, for pulls.</summary>
 internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCipher secrets, WorkerStreamOpener streams, TimeProvider time)
 {
-    private const int LongestAnswer = 4_096;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private const int MaxResponseBytes = 4_096;
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
     /// <param name="dryRun">Validates the request and returns what would be stored, without testing the login.</param>
     /// <exception cref="WorkerConnectionException">No worker is available to test the login.</exception>
@@ -54,17 +54,17 @@ internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCiphe
         if (await WorkerStreamOpener.WaitForReachableNodeAsync(store, time, ct) is not { } node)
             throw new WorkerConnectionException("No node is ready, so the login cannot be checked. Run 'gantry node ls' to see why.");
 
-        using var patience = new CancellationTokenSource(Patience, time);
+        using var patience = new CancellationTokenSource(RequestTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         try
         {
-            var answer = await streams.ReadAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.TryLogin) { Login = login }, LongestAnswer, either.Token);
+            var answer = await streams.ReadAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.TryLogin) { Login = login }, MaxResponseBytes, either.Token);
             var text = Encoding.UTF8.GetString(answer.Span).Trim();
             return text.Length == 0 ? null : text;
         }
         catch (OperationCanceledException) when (patience.IsCancellationRequested && !ct.IsCancellationRequested)
         {
-            throw new WorkerConnectionException($"Node {node.Name} did not check the login within {Patience.TotalSeconds:0} s.");
+            throw new WorkerConnectionException($"Node {node.Name} did not check the login within {RequestTimeout.TotalSeconds:0} s.");
         }
     }
 }

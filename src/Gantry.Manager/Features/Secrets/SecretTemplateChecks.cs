@@ -11,7 +11,7 @@ namespace Gantry.Manager.Features.Secrets;
 /// </summary>
 internal static class SecretTemplateChecks
 {
-    private const int LongestShown = 80;
+    private const int MaxShownLength = 80;
 
     /// <param name="drafts">Values that are about to be stored; all others are in the state.</param>
     /// <returns>One sentence for each such placeholder.</returns>
@@ -52,5 +52,5 @@ internal static class SecretTemplateChecks
         _ => null,
     };
 
-    private static string Truncate(string written) => written.Length <= LongestShown ? written : written[..LongestShown] + "…";
+    private static string Truncate(string written) => written.Length <= MaxShownLength ? written : written[..MaxShownLength] + "…";
 }

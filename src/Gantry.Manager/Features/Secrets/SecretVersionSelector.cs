@@ -9,7 +9,7 @@ namespace Gantry.Manager.Features.Secrets;
 /// <summary>Decides which versions of its secrets and configs a stack's services get. Pure.</summary>
 internal static class SecretVersionSelector
 {
-    private const int VersionsKept = 10;
+    private const int MaxRetainedVersions = 10;
 
     /// <returns>Services with the newest versions, including those that this deploy adds.</returns>
     public static StackSpec SelectVersions(Snapshot state, StackSpec stack, IReadOnlyList<EncryptedSecretValue> drafts)
@@ -76,7 +76,7 @@ internal static class SecretVersionSelector
                 RestoredVersion = draft.RestoredVersion,
                 Labels = draft.Labels ?? newest?.Labels ?? new Dictionary<string, string>(),
             });
-            foreach (var old in context.Tx.State.GetSecretVersions(draft.Kind, draft.Name).SkipLast(VersionsKept).Where(v => !IsUsed(context.Tx.Base, v)).ToList())
+            foreach (var old in context.Tx.State.GetSecretVersions(draft.Kind, draft.Name).SkipLast(MaxRetainedVersions).Where(v => !IsUsed(context.Tx.Base, v)).ToList())
                 context.Tx.Remove(old);
         }
 

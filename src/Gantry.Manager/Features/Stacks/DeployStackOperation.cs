@@ -27,7 +27,7 @@ internal sealed class DeployStackOperation(
     ImageDigestLookup images,
     VolumeCopyInspector volumes)
 {
-    private const int LongestMessage = 1_000;
+    private const int MaxMessageLength = 1_000;
 
     public async ValueTask<StackChangeReport> RunAsync(
         string name, DeployRequest request, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
@@ -143,8 +143,8 @@ internal sealed class DeployStackOperation(
     {
         if (request.ResolveImage is ImageTagResolutionMode.Unrecognized)
             return "resolveImage must be 'changed', 'always' or 'never'.";
-        if (request.Message?.Length > LongestMessage)
-            return $"The message has {request.Message.Length} characters; the limit is {LongestMessage}.";
+        if (request.Message?.Length > MaxMessageLength)
+            return $"The message has {request.Message.Length} characters; the limit is {MaxMessageLength}.";
 
         // Nodes would pull anything else, from a registry that nobody has checked.
         return request.Bundle.BuiltImages.Concat(request.Bundle.LocalImages).Where(i => !ImageReferenceParser.IsId(i.Value ?? ""))

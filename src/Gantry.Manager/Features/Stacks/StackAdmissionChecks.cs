@@ -15,7 +15,7 @@ namespace Gantry.Manager.Features.Stacks;
 /// <param name="reserved">Ports that Gantry listens on.</param>
 internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListeningPort> reserved)
 {
-    private const int MostServices = 1_000;
+    private const int MaxServices = 1_000;
 
     /// <returns>One sentence per problem; empty when the stack can be deployed.</returns>
     public IReadOnlyList<string> Validate(Snapshot state, StackSpec stack) =>
@@ -59,8 +59,8 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
 
     private static IEnumerable<string> ValidateSizes(StackSpec stack)
     {
-        if (stack.Services.Count > MostServices)
-            yield return $"Stack '{stack.Name}' has {stack.Services.Count} services; the limit is {MostServices}. Split it into several stacks.";
+        if (stack.Services.Count > MaxServices)
+            yield return $"Stack '{stack.Name}' has {stack.Services.Count} services; the limit is {MaxServices}. Split it into several stacks.";
         foreach (var service in stack.Services.Where(s => s.Replicas is < 0 or > ServiceSpec.MaxReplicas))
             yield return $"Service '{service.Name}' cannot have {service.Replicas} replicas: use 0 to {ServiceSpec.MaxReplicas}.";
     }

@@ -12,10 +12,10 @@ namespace Gantry.Manager.Features.Stacks;
 /// </summary>
 internal static class StackEngineCompatibilityCheck
 {
-    private const int MostNamed = 3;
+    private const int MaxNamesShown = 3;
 
     // The key; the first API version that supports it, with its engine; which containers use it.
-    private static readonly (string Key, VersionNumber Since, string Engine, Func<ContainerSpec, bool> IsAsked)[] Demands =
+    private static readonly (string Key, VersionNumber Since, string Engine, Func<ContainerSpec, bool> IsAsked)[] Requirements =
     [
         ("annotations", VersionNumber.Create(1, 43), "24.0", c => c.Annotations.Count > 0),
         ("volumes.bind.recursive with create_host_path", VersionNumber.Create(1, 42), "23.0", c => c.Mounts.Any(m => m is { Recursive: not null, CreateHostPath: true })),
@@ -40,7 +40,7 @@ internal static class StackEngineCompatibilityCheck
         var newest = nodes.Select(n => VersionNumber.TryParse(n.Facts.EngineApiVersion)).Max();
         var spoken = FormatApiVersions(nodes);
         return from service in stack.Services
-               from demand in Demands
+               from demand in Requirements
                where demand.Since.CompareTo(newest) > 0 && demand.IsAsked(service.Container)
                select $"Service '{service.Name}': {demand.Key} needs Docker API {demand.Since} (Docker Engine {demand.Engine}), but no node supports it "
                    + $"({spoken}). Upgrade Docker on a node, or remove the setting.";
@@ -60,5 +60,5 @@ internal static class StackEngineCompatibilityCheck
     }
 
     private static string FormatApiVersions(List<Node> nodes) =>
-        string.Join(", ", nodes.Take(MostNamed).Select(n => $"{n.Name} has {n.Facts.EngineApiVersion}")) + (nodes.Count > MostNamed ? ", …" : "");
+        string.Join(", ", nodes.Take(MaxNamesShown).Select(n => $"{n.Name} has {n.Facts.EngineApiVersion}")) + (nodes.Count > MaxNamesShown ? ", …" : "");
 }

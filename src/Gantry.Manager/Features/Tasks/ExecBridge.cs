@@ -15,9 +15,9 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
 {
     public const string Protocol = "gantry.exec.v1";
 
-    private const int LongestProgram = 100;
+    private const int MaxProgramLength = 100;
 
-    private static readonly TimeSpan Goodbye = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     public async Task RunAsync(HttpContext http, CancellationToken ct)
     {
@@ -44,7 +44,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
 
             // Cancelling the read aborts the connection, and the last data sent would be lost: wait for the client to
             // close first.
-            await Task.WhenAny(typing, Task.Delay(Goodbye, api.Time, ending.Token));
+            await Task.WhenAny(typing, Task.Delay(CloseTimeout, api.Time, ending.Token));
         }
         finally
         {
@@ -72,7 +72,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
     // Only the program: its arguments may be passwords, and viewers read events.
     private async Task RecordAsync(ServiceTask task, ExecRequest start, Actor actor, CancellationToken ct)
     {
-        var program = start.Command is [{ } first, ..] ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(LongestProgram))}'" : "a command";
+        var program = start.Command is [{ } first, ..] ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(MaxProgramLength))}'" : "a command";
         var name = TaskSlotQueries.GetName(api.Store.Current, task);
         var begun = new ClusterEvent(api.Time.GetUtcNow(), EventType.TaskExec, $"{actor} started {program} in {name}.") { Stack = task.Stack, Service = task.Service, TaskId = task.Id, NodeId = task.NodeId, Actor = actor.Name, Address = actor.Address };
         try

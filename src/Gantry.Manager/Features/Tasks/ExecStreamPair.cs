@@ -9,7 +9,7 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>The two ends of one exec session: input from the client, output from the worker.</summary>
 internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
 {
-    private const int MostMessageBytes = 1 << 20;
+    private const int MaxMessageBytes = 1 << 20;
     private const int ChunkBytes = 16 << 10;
 
     /// <summary>Returns when the client has disconnected, or has sent something that is not of the protocol.</summary>
@@ -60,8 +60,8 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
             message.Advance(part.Count);
             if (part.MessageType == WebSocketMessageType.Close || part.EndOfMessage)
                 return part.MessageType;
-            if (message.WrittenCount > MostMessageBytes)
-                throw new WebSocketException(WebSocketError.InvalidMessageType, $"Message larger than {MostMessageBytes} bytes.");
+            if (message.WrittenCount > MaxMessageBytes)
+                throw new WebSocketException(WebSocketError.InvalidMessageType, $"Message larger than {MaxMessageBytes} bytes.");
         }
     }
 

@@ -11,10 +11,10 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>Adds the last lines of output to explanations, if the worker delivers them in time.</summary>
 internal sealed class ExplanationBuilder(ControlApiDependencies api)
 {
-    private const int Lines = 10;
+    private const int TailLines = 10;
 
     // A user is waiting for the response, and the log lines are optional.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1);
 
     public Task<Explanation> ExplainTaskAsync(HttpContext http, CancellationToken ct)
     {
@@ -37,11 +37,11 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
             return explanation;
 
         var lines = new List<string>();
-        using var patience = new CancellationTokenSource(Patience, api.Time);
+        using var patience = new CancellationTokenSource(RequestTimeout, api.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         try
         {
-            await foreach (var line in new TaskLogReader(api.Store, api.Streams).ReadAsync(task, new TaskLogOptions(Tail: Lines), either.Token))
+            await foreach (var line in new TaskLogReader(api.Store, api.Streams).ReadAsync(task, new TaskLogOptions(Tail: TailLines), either.Token))
                 lines.Add(line.Text);
         }
         catch (Exception away) when (away is WorkerConnectionException or IOException || (away is OperationCanceledException && !ct.IsCancellationRequested))
@@ -49,6 +49,6 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
             // The explanation is useful without them.
         }
 
-        return explanation with { LastLogLines = [.. lines.TakeLast(Lines)] };
+        return explanation with { LastLogLines = [.. lines.TakeLast(TailLines)] };
     }
 }

@@ -14,7 +14,7 @@ namespace Gantry.Manager.Features.Tasks;
 internal sealed class ServiceSlotIndex
 {
     // The key is replaced whenever a task of the service changes.
-    private static readonly ConditionalWeakTable<object, ServiceSlotIndex> Known = [];
+    private static readonly ConditionalWeakTable<object, ServiceSlotIndex> Cache = [];
 
     private readonly Service _service;
     private readonly ILookup<(int Slot, NodeId Node), TaskId> _tasks;
@@ -34,10 +34,10 @@ internal sealed class ServiceSlotIndex
     {
         if (state.GetTasksChangeToken(service.Id) is not { } mark)
             return new ServiceSlotIndex(state, service);
-        if (Known.TryGetValue(mark, out var known) && ReferenceEquals(known._service, service))
+        if (Cache.TryGetValue(mark, out var known) && ReferenceEquals(known._service, service))
             return known;
         var slots = new ServiceSlotIndex(state, service);
-        Known.AddOrUpdate(mark, slots);
+        Cache.AddOrUpdate(mark, slots);
         return slots;
     }
 

@@ -15,11 +15,11 @@ namespace Gantry.Manager.Features.Tasks;
 /// <param name="tasksOf">The tasks to read; null when none is left that could write.</param>
 internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimeProvider time, Func<Snapshot, IReadOnlyList<ServiceTask>?> tasksOf)
 {
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan MostRetry = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>A worker restarts faster than this, and nothing is missing then: only longer interruptions are reported.</summary>
-    private static readonly TimeSpan RestartsWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WorkerRestartTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<TaskId, LogPosition> _positions = [];
     private readonly HashSet<TaskId> _read = [];
@@ -117,15 +117,15 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
     private async Task PumpAsync(ServiceTask task, LogPosition position, TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
     {
         // Whether it has ended is checked before reading: what it wrote until then is complete afterwards.
-        var delay = FirstRetry;
+        var delay = InitialRetryDelay;
         while (store.Current.Find(task.Id) is { } known && TaskLogReader.HasOutput(known))
         {
             if (await ReadOnAsync(known, position, range, lines, ct))
-                delay = FirstRetry;
+                delay = InitialRetryDelay;
             if (known.HasEnded || time.GetUtcNow() >= range.Until)
                 return;
             await Task.Delay(delay, time, ct);
-            delay = delay * 2 < MostRetry ? delay * 2 : MostRetry;
+            delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
             hasFailed = line.Stream == LogLine.OwnStream;
             if (!hasFailed)
                 position.ReadableAt = time.GetTimestamp();
-            else if (!task.HasEnded && position.ReadableAt is { } since && time.GetElapsedTime(since) < RestartsWithin)
+            else if (!task.HasEnded && position.ReadableAt is { } since && time.GetElapsedTime(since) < WorkerRestartTimeout)
                 continue;
             if (!position.IsNew(line))
                 continue;

@@ -15,10 +15,10 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>Streams logs over HTTP, one JSON document per line, until the client disconnects or the last task ends.</summary>
 internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
 {
-    private const int MostLines = 1_000_000;
+    private const int MaxLines = 1_000_000;
 
     /// <summary>In bytes.</summary>
-    private const int MostUnsent = 64 << 10;
+    private const int MaxUnsent = 64 << 10;
 
     public static (string, string)[] Query { get; } =
     [
@@ -70,7 +70,7 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
 
     private async Task WriteAsync(HttpContext http, Func<Snapshot, IReadOnlyList<ServiceTask>?> tasksOf, CancellationToken ct)
     {
-        var range = new TaskLogOptions(http.GetQueryFlag("follow"), http.GetQueryTime("since"), http.GetQueryTime("until"), http.GetQueryNumber("tail", MostLines));
+        var range = new TaskLogOptions(http.GetQueryFlag("follow"), http.GetQueryTime("since"), http.GetQueryTime("until"), http.GetQueryNumber("tail", MaxLines));
         var logs = new TaskLogMerger(api.Store, new TaskLogReader(api.Store, api.Streams), api.Time, tasksOf);
         http.Response.ContentType = "application/x-ndjson";
         http.Response.Headers["X-Accel-Buffering"] = "no";
@@ -87,7 +87,7 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
         while (true)
         {
             var next = lines.MoveNextAsync();
-            if (unsent > 0 && (!next.IsCompleted || unsent >= MostUnsent))
+            if (unsent > 0 && (!next.IsCompleted || unsent >= MaxUnsent))
             {
                 await writer.FlushAsync(ct);
                 unsent = 0;

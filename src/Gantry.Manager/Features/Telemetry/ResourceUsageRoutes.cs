@@ -12,28 +12,28 @@ namespace Gantry.Manager.Features.Telemetry;
 /// <summary>Resource usage: of each task now, and of services, nodes and the cluster over time.</summary>
 internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRoutes
 {
-    private static readonly TimeSpan Shortest = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MinWindow = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan Usual = TimeSpan.FromHours(1);
+    private static readonly TimeSpan DefaultWindow = TimeSpan.FromHours(1);
 
-    private static readonly (string, string) Last = ("last", "How much history to return, from 1m to 24h (default: 1h).");
+    private static readonly (string, string) WindowParameter = ("last", "How much history to return, from 1m to 24h (default: 1h).");
 
     public void Map(ApiRouteTable routes)
     {
         var history = api.Usages.History;
-        routes.Read("/v1/usage", "Returns the resource usage of the cluster over time: the sum of its nodes.", http => history.GetClusterHistory(GetRequestedWindow(http)), ApiJsonContext.Default.ResourceUsageHistory, Last);
+        routes.Read("/v1/usage", "Returns the resource usage of the cluster over time: the sum of its nodes.", http => history.GetClusterHistory(GetRequestedWindow(http)), ApiJsonContext.Default.ResourceUsageHistory, WindowParameter);
         routes.Read(
             "/v1/nodes/{node}/usage",
             "Returns the resource usage of a node over time, including processes that do not belong to its tasks.",
             http => history.GetHistory(api.Store.Current.ResolveNode(http.GetRouteText("node")).Id, GetRequestedWindow(http)),
             ApiJsonContext.Default.ResourceUsageHistory,
-            Last);
+            WindowParameter);
         routes.Read(
             "/v1/services/{service}/usage",
             "Returns the resource usage of a service over time: the sum of its tasks.",
             http => history.GetHistory(api.Store.Current.ResolveService(http.GetRouteText("service")).Id, GetRequestedWindow(http)),
             ApiJsonContext.Default.ResourceUsageHistory,
-            Last);
+            WindowParameter);
         routes.Read(
             AccessLevel.Read,
             StackScopedRoleAccess.Filtered,
@@ -52,7 +52,7 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
             ("service", "Only return tasks of this service."));
     }
 
-    private static TimeSpan GetRequestedWindow(HttpContext http) => http.GetQueryDuration("last", Shortest, ResourceUsageSeries.Longest) ?? Usual;
+    private static TimeSpan GetRequestedWindow(HttpContext http) => http.GetQueryDuration("last", MinWindow, ResourceUsageSeries.MaxWindow) ?? DefaultWindow;
 
     private ListResponse<ServiceResourceUsage> GetServiceUsage(Caller caller)
     {

@@ -12,7 +12,7 @@ namespace Gantry.Manager.Features.Telemetry;
 /// <summary>Collects the current resource usage of running tasks, querying all their nodes in parallel.</summary>
 internal sealed class TaskUsageCollector(StateStore store, WorkerStreamOpener streams, TimeProvider time)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     /// <returns>What was received in time, and the nodes whose data is missing or incomplete.</returns>
     public async Task<ListResponse<TaskResourceUsage>> ReadAsync(IReadOnlyList<ServiceTask> tasks, CancellationToken ct)
@@ -24,7 +24,7 @@ internal sealed class TaskUsageCollector(StateStore store, WorkerStreamOpener st
         foreach (var task in tasks)
             names[task.Id.ToString()] = names[task.Name] = TaskSlotQueries.GetName(state, task);
 
-        using var patience = new CancellationTokenSource(Patience, time);
+        using var patience = new CancellationTokenSource(RequestTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
         var nodes = tasks.Select(t => t.NodeId).OfType<NodeId>().Distinct().Select(id => state.Find(id)).OfType<Node>().OrderBy(n => n.Name, StringComparer.Ordinal);
         var readings = await Task.WhenAll(nodes.Select(n => ReadAsync(n, either.Token)));
@@ -63,7 +63,7 @@ internal sealed class TaskUsageCollector(StateStore store, WorkerStreamOpener st
         }
         catch (OperationCanceledException)
         {
-            return Without($"Node {node.Name} did not respond within {Patience.TotalSeconds:0} s. Check its state with 'gantry node ls'.");
+            return Without($"Node {node.Name} did not respond within {RequestTimeout.TotalSeconds:0} s. Check its state with 'gantry node ls'.");
         }
 
         // What was received before the failure is valid.

@@ -14,15 +14,15 @@ namespace Gantry.Manager.Features.Users;
 internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, IdGenerator ids, TimeProvider time)
 {
     private const int SecretBytes = 32;
-    private static readonly TimeSpan LeastLife = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan MostLife = TimeSpan.FromDays(730);
-    private static readonly TimeSpan SessionLife = TimeSpan.FromDays(7);
-    private static readonly TimeSpan UsePrecision = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MinLifetime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(730);
+    private static readonly TimeSpan SessionLifetime = TimeSpan.FromDays(7);
+    private static readonly TimeSpan LastUsedPrecision = TimeSpan.FromMinutes(5);
 
     /// <summary>Between the clocks of the signer and this server.</summary>
-    private static readonly TimeSpan MostSkew = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(5);
 
-    private readonly RequestReplayGuard _nonces = new(2 * MostSkew);
+    private readonly RequestReplayGuard _nonces = new(2 * MaxClockSkew);
 
     private readonly string _firstUserCode = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(10));
 
@@ -42,7 +42,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     public Caller? Authenticate(RequestSignature signature, string method, string path)
     {
         var now = time.GetUtcNow();
-        if (store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } known || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MostSkew)
+        if (store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } known || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MaxClockSkew)
             return null;
         return signature.IsBy(Encoding.ASCII.GetString(box.Open([.. known.Secret])), method, path) && _nonces.Add($"{signature.Key} {signature.Nonce}", now)
             ? UserAccessResolver.Resolve(store.Current, known, now)
@@ -69,7 +69,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     public async ValueTask RecordUseAsync(CredentialId id, CancellationToken ct)
     {
         var now = time.GetUtcNow();
-        if (store.Current.Find(id) is not { } known || (known.LastUsedAt is { } last && now - last < UsePrecision))
+        if (store.Current.Find(id) is not { } known || (known.LastUsedAt is { } last && now - last < LastUsedPrecision))
             return;
         try
         {
@@ -92,7 +92,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     {
         if (request.Kind is not (CredentialKind.Token or CredentialKind.AccessKey))
             return Reject("Only tokens and access keys can be created. To start a session, log in.");
-        if (TimeSpan.FromSeconds(request.LifeSeconds) is var life && (life < LeastLife || life > MostLife))
+        if (TimeSpan.FromSeconds(request.LifeSeconds) is var life && (life < MinLifetime || life > MaxLifetime))
             return Reject("A token must be valid for 1 minute to 730 days.");
         if (request.Name is not { Length: > 0 and <= 63 })
             return Reject("A token needs a name of up to 63 characters that says what it is for.");
@@ -106,7 +106,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
         if (!await Task.Run(() => PasswordHasher.Matches(request.Password, store.Current.FindUser(request.User)?.PasswordHash), ct))
             return null;
         var kind = request.Browser ? CredentialKind.Session : CredentialKind.Token;
-        var life = request.Browser ? SessionLife : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifeSeconds);
+        var life = request.Browser ? SessionLifetime : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifetimeSeconds);
         var made = await AddAsync(request.User, kind, request.Name ?? from, [], life, new Actor(request.User, from), EventType.UserLoggedIn, dryRun: false, ct);
         return made is ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded(var result) ? result : null;
     }

@@ -12,12 +12,12 @@ namespace Gantry.Manager.Features.Users;
 /// </summary>
 internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
 {
-    private const int LongestPath = 200;
+    private const int MaxPathLength = 200;
 
     /// <summary>Between the first event and the next one. Doubles with each that follows, to about a dozen events for the first day.</summary>
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan InitialInterval = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan LongestPause = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(1);
 
     /// <summary>Attempts since the last event, by user and route, and who made the last one.</summary>
     private readonly Dictionary<(string User, string Route), (int Count, Actor Last)> _repeated = [];
@@ -47,14 +47,14 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
             _repeated.Add(key, (0, actor));
         }
 
-        await WriteAsync(actor, $"{actor} is not allowed to {method} {(path.Length > LongestPath ? path[..LongestPath] + "…" : path)}: refused.");
+        await WriteAsync(actor, $"{actor} is not allowed to {method} {(path.Length > MaxPathLength ? path[..MaxPathLength] + "…" : path)}: refused.");
         _ = CountAsync(key);
     }
 
     /// <summary>Runs until there was no attempt for a whole pause.</summary>
     private async Task CountAsync((string User, string Route) key)
     {
-        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = InitialInterval; ; pause = pause * 2 < MaxInterval ? pause * 2 : MaxInterval)
         {
             await Task.Delay(pause, time);
             (int Count, Actor Last) repeated;

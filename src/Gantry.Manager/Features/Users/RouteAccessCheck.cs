@@ -16,10 +16,10 @@ namespace Gantry.Manager.Features.Users;
 internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, CredentialOperations credentials, StateStore store, TimeProvider time, Action<NodeId, string, string> refused)
 {
     /// <summary>How soon an open stream ends after its user lost the right to it.</summary>
-    private static readonly TimeSpan RecheckEvery = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Logins and join requests are short, and anybody can send them.</summary>
-    private const int MostPublicBytes = 64 << 10;
+    private const int MaxPublicBytes = 64 << 10;
 
     private static readonly string[] TokenNames = ["token", "access_token", "api_key", "apikey", "authorization", "bearer"];
 
@@ -54,7 +54,7 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         var caller = rule.Access == AccessLevel.Public ? null : Admit(http, rule);
         http.Features.Set(caller);
         if (caller is null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-            limit.MaxRequestBodySize = MostPublicBytes;
+            limit.MaxRequestBodySize = MaxPublicBytes;
         if (http.Request.QueryString.HasValue)
             RejectUnknownParameters(http.Request, rule);
         RejectUnsupportedPrecondition(http.Request, rule);
@@ -65,7 +65,7 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     private async Task InvokeAsync(HttpContext http, RequestDelegate next, CredentialId credential, Caller caller)
     {
         await credentials.RecordUseAsync(credential, http.RequestAborted);
-        await using var check = time.CreateTimer(_ => EndIfRefused(http, credential, caller), null, RecheckEvery, RecheckEvery);
+        await using var check = time.CreateTimer(_ => EndIfRefused(http, credential, caller), null, RecheckInterval, RecheckInterval);
         await next(http);
     }
 

@@ -17,7 +17,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private static readonly RoleGrant Admin = new(Role.Admin);
 
     /// <summary>Names that events have used for the server's built-in callers.</summary>
-    private static readonly string[] Reserved = ["local", "admin", "gantry"];
+    private static readonly string[] ReservedNames = ["local", "admin", "gantry"];
 
     public ValueTask<ObjectChangeOutcome<User>> StoreAsync(
         string name, PutUserRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
@@ -35,8 +35,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private async ValueTask<ObjectChangeOutcome<User>> StoreIfAsync(
         Func<Snapshot, ObjectChangeOutcome<User>?> check, string name, PutUserRequest request, Actor actor, bool dryRun, CancellationToken ct)
     {
-        if (request.Password is { Length: < PasswordHasher.ShortestPassword })
-            return new ObjectChangeOutcome<User>.Rejected($"The password is too short: use at least {PasswordHasher.ShortestPassword} characters.");
+        if (request.Password is { Length: < PasswordHasher.MinPasswordLength })
+            return new ObjectChangeOutcome<User>.Rejected($"The password is too short: use at least {PasswordHasher.MinPasswordLength} characters.");
         var hash = request.Password is { } password ? await Task.Run(() => PasswordHasher.Hash(password), ct) : null;
         return await store.UpdateAsync(tx => check(tx.State) ?? Store(tx, name, request, hash, actor), dryRun, ct);
     }
@@ -46,8 +46,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         var (state, now) = (tx.State, time.GetUtcNow());
         if (state.FindUser(name) is not { } known)
         {
-            if (!NameRegex().IsMatch(name) || Reserved.Contains(name))
-                return new ObjectChangeOutcome<User>.Rejected($"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ -, and none of the reserved names {string.Join(", ", Reserved)}.");
+            if (!NameRegex().IsMatch(name) || ReservedNames.Contains(name))
+                return new ObjectChangeOutcome<User>.Rejected($"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ -, and none of the reserved names {string.Join(", ", ReservedNames)}.");
             known = new User(name, [], now);
         }
 
@@ -129,7 +129,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
     // Callers on the server's socket or with its admin token remain administrators, whatever happens to the users.
     private static string? FindLockout(Snapshot before, IEnumerable<User> users, IEnumerable<UserGroup> groups, Actor actor) =>
-        !Reserved.Contains(actor.Name) && HasAdmin(before.Users, before.UserGroups) && !HasAdmin(users, groups)
+        !ReservedNames.Contains(actor.Name) && HasAdmin(before.Users, before.UserGroups) && !HasAdmin(users, groups)
             ? "After this change no user would have the role admin. Give it to another user first, or run the command on the server."
             : null;
 

@@ -20,7 +20,7 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
     private const string Algorithm = "sha256=";
 
     /// <summary>Payloads list commits and packages, so they can be big for a large project.</summary>
-    private const int MostBytes = 1 << 20;
+    private const int MaxBytes = 1 << 20;
 
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
@@ -45,7 +45,7 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
     private static async Task<byte[]> ReadAsync(HttpContext http)
     {
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-            limit.MaxRequestBodySize = MostBytes;
+            limit.MaxRequestBodySize = MaxBytes;
         using var body = new MemoryStream();
         await http.Request.Body.CopyToAsync(body, http.RequestAborted);
         return body.ToArray();

@@ -9,11 +9,11 @@ namespace Gantry.Manager.Features.Volumes;
 internal sealed class VolumeDiskUsageCollector(ControlApiDependencies api)
 {
     // A hundred bytes each: enough for ten thousand volumes.
-    private const int LongestAnswer = 1 << 20;
+    private const int MaxResponseBytes = 1 << 20;
 
     public async Task<VolumeDiskUsageResponse> ReadAsync(bool isMeasured, CancellationToken ct)
     {
-        var answers = await NodeQueryResults<IReadOnlyList<VolumeDiskUsage>>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.VolumeUses) { IsMeasured = isMeasured }, LongestAnswer, ct);
+        var answers = await NodeQueryResults<IReadOnlyList<VolumeDiskUsage>>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.VolumeUses) { IsMeasured = isMeasured }, MaxResponseBytes, ct);
         return new VolumeDiskUsageResponse(
             [.. answers.All.SelectMany(a => a.Answer.Select(v => v with { Node = a.Node.Name })).OrderBy(v => v.Name, StringComparer.Ordinal).ThenBy(v => v.Node, StringComparer.Ordinal)],
             answers.Missing);

@@ -46,13 +46,13 @@ internal static class NodeAddressBlockAllocator
     private sealed class SharedSubnet(Snapshot state, Network network, IPNetwork whole, IpamSpec? rules)
     {
         /// <summary>A block is a sixteenth of the subnet, within the bounds below.</summary>
-        private const int FurtherBits = 4;
+        private const int AdditionalPrefixBits = 4;
 
-        private const int FewestHostBits = 2;
-        private const int MostIpv4HostBits = 8;
+        private const int MinHostBits = 2;
+        private const int MaxIpv4HostBits = 8;
 
         /// <summary>The kernel needs an entry for each IPv6 address of another node.</summary>
-        private const int MostIpv6HostBits = 5;
+        private const int MaxIpv6HostBits = 5;
 
         private readonly List<IPAddress> _unusable =
         [
@@ -94,8 +94,8 @@ internal static class NodeAddressBlockAllocator
         private IEnumerable<IPNetwork> EnumerateBlocks()
         {
             var range = IPNetwork.TryParse(rules?.IpRange, out var part) && whole.Overlaps(part) ? part : whole;
-            var most = whole.BaseAddress.IsIpv6() ? MostIpv6HostBits : MostIpv4HostBits;
-            return range.Split(Math.Min(range.GetHostBits(), Math.Clamp(range.GetHostBits() - FurtherBits, FewestHostBits, most)));
+            var most = whole.BaseAddress.IsIpv6() ? MaxIpv6HostBits : MaxIpv4HostBits;
+            return range.Split(Math.Min(range.GetHostBits(), Math.Clamp(range.GetHostBits() - AdditionalPrefixBits, MinHostBits, most)));
         }
 
         private int CountAddressesOnNode(NodeId node) =>

@@ -10,8 +10,8 @@ namespace Gantry.Manager.Orchestration.Allocate;
 internal static class PublishedPortAllocator
 {
     // Below Linux's own ephemeral range (32768 and up), so that no outgoing connection of a node holds one.
-    public const int First = 30_000;
-    public const int Last = 32_767;
+    public const int FirstDynamicPort = 30_000;
+    public const int LastDynamicPort = 32_767;
 
     /// <summary>
     /// Chooses the lowest free port if the file gives a range, as the engine does. Otherwise the search starts at a
@@ -22,7 +22,7 @@ internal static class PublishedPortAllocator
     /// <param name="taken">Every published port in the cluster, including chosen ones and ports of mode host.</param>
     public static PortAllocation Choose(string service, PublishedPort port, IReadOnlyList<PortClaim> taken)
     {
-        var (first, last) = port.ChosenFrom is { } range ? (range.First, range.Last) : (First, Last);
+        var (first, last) = port.ChosenFrom is { } range ? (range.First, range.Last) : (FirstDynamicPort, LastDynamicPort);
         var count = last - first + 1;
         var used = new bool[count];
         foreach (var claim in taken)

@@ -18,7 +18,7 @@ internal sealed class SubnetPool
     public const int DefaultNetworkPrefix = 25;
 
     // A smaller network has no room for a gateway and a container.
-    private const int LongestNetworkPrefix = 29;
+    private const int MaxNetworkPrefixLength = 29;
 
     private readonly Ipv4Range _pool;
     private readonly int _nodePrefix;
@@ -37,11 +37,11 @@ internal sealed class SubnetPool
         IReadOnlyList<string>? foreign = null)
     {
         _pool = Ipv4Range.Parse(pool);
-        if (nodePrefix < _pool.PrefixLength || networkPrefix < nodePrefix || networkPrefix > LongestNetworkPrefix)
+        if (nodePrefix < _pool.PrefixLength || networkPrefix < nodePrefix || networkPrefix > MaxNetworkPrefixLength)
         {
             throw new FormatException(
                 $"Address pool {pool} cannot be divided into /{nodePrefix} per node and /{networkPrefix} per network: "
-                + $"each prefix must be at least as long as the previous one, and at most /{LongestNetworkPrefix}.");
+                + $"each prefix must be at least as long as the previous one, and at most /{MaxNetworkPrefixLength}.");
         }
 
         _nodePrefix = nodePrefix;

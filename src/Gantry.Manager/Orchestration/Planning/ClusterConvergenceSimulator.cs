@@ -10,13 +10,13 @@ namespace Gantry.Manager.Orchestration.Planning;
 internal static class ClusterConvergenceSimulator
 {
     /// <summary>Stops plans that never settle.</summary>
-    private const int MostRounds = 20_000;
+    private const int MaxRounds = 20_000;
 
     /// <summary>
     /// Above this number, an update is simulated in this many groups of slots at most: each round costs as much as the
     /// service has slots, and with one round per slot the cost would grow with the square.
     /// </summary>
-    private const int MostGroups = 25;
+    private const int MaxGroups = 25;
 
     /// <summary>Limits groups × slots: an update of more than 1,000 slots has fewer groups, but at least two.</summary>
     private const int MaxSlotVisits = 25_000;
@@ -29,7 +29,7 @@ internal static class ClusterConvergenceSimulator
         var state = changed.State;
         var look = ReconcileScope.FromChanges(GetChanges(changed));
         var isFirst = true;
-        for (var round = 0; round < MostRounds; round++)
+        for (var round = 0; round < MaxRounds; round++)
         {
             var deciding = Begin(state, limits);
             ReconcileRound.Advance(deciding, look, now, ids, slotsAtATime: GetGroupSize);
@@ -52,7 +52,7 @@ internal static class ClusterConvergenceSimulator
         return state;
     }
 
-    private static int GetGroupSize(int slots) => slots < MostGroups ? 1 : slots / Math.Clamp(MaxSlotVisits / slots, 2, MostGroups);
+    private static int GetGroupSize(int slots) => slots < MaxGroups ? 1 : slots / Math.Clamp(MaxSlotVisits / slots, 2, MaxGroups);
 
     // The real cluster needs several rounds for more tasks than a commit takes, and each round looks at all of them.
     private static Transaction Begin(Snapshot state, CommitSizeLimits limits)

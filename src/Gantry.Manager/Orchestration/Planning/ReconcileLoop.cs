@@ -20,12 +20,12 @@ internal sealed partial class ReconcileLoop(
     /// Maximum consecutive rounds that were triggered only by the previous round. A change settles in a few, the
     /// largest in as many as it needs transactions of some thousand writes; anything beyond this would never end.
     /// </summary>
-    private const int MostRoundsAlone = 2_000;
+    private const int MaxUnpromptedRounds = 2_000;
 
-    private const int ChangesNamed = 5;
+    private const int MaxChangesShown = 5;
 
     /// <summary>Changes are only hints: everything is reconciled at this interval, whatever changes were seen.</summary>
-    private static readonly TimeSpan FullPass = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FullPassInterval = TimeSpan.FromSeconds(30);
 
     private readonly TimeProvider _time = time;
 
@@ -33,7 +33,7 @@ internal sealed partial class ReconcileLoop(
     {
         var seen = store.Current.Revision;
         var look = ReconcileScope.Everything;
-        var fullPassAt = _time.GetUtcNow() + FullPass;
+        var fullPassAt = _time.GetUtcNow() + FullPassInterval;
         var schedule = new ReconcileSchedule();
         var alone = 0;
         while (!leadership.IsCancellationRequested)
@@ -47,7 +47,7 @@ internal sealed partial class ReconcileLoop(
             (var heard, seen, var sets) = GetScopeSince(seen);
             look = round.IsFull ? heard.With(look) : heard;
             alone = !hasRested && IsOwn(sets, round.HasWritten) ? alone + 1 : 0;
-            if (alone >= MostRoundsAlone)
+            if (alone >= MaxUnpromptedRounds)
             {
                 seen = await PutOffAsync(seen, sets, leadership);
                 (look, alone) = (ReconcileScope.Everything, 0);
@@ -59,10 +59,10 @@ internal sealed partial class ReconcileLoop(
 
             // The time is further ahead than possible: the clock was set back, and entries scheduled before that would
             // be due too late.
-            if (now < fullPassAt && fullPassAt - now <= FullPass)
+            if (now < fullPassAt && fullPassAt - now <= FullPassInterval)
                 continue;
             look = ReconcileScope.Everything;
-            fullPassAt = now + FullPass;
+            fullPassAt = now + FullPassInterval;
         }
     }
 
@@ -86,20 +86,20 @@ internal sealed partial class ReconcileLoop(
     private async Task<ClusterRevision> PutOffAsync(ClusterRevision seen, IReadOnlyList<ChangeSet> last, CancellationToken ct)
     {
         var changes = last.SelectMany(s => s.Changes).ToList();
-        var named = string.Join(", ", changes.Take(ChangesNamed).Select(c => $"{c.Key}"));
+        var named = string.Join(", ", changes.Take(MaxChangesShown).Select(c => $"{c.Key}"));
         var what = changes.Count == 0 ? "changed nothing and requested another round immediately" : $"changed {changes.Count} objects ({named})";
-        LogUnsettled(MostRoundsAlone, what, FullPass.TotalSeconds);
+        LogUnsettled(MaxUnpromptedRounds, what, FullPassInterval.TotalSeconds);
         await store.UpdateAsync(
             tx => tx.AddEvent(new ClusterEvent(
                 _time.GetUtcNow(),
                 EventType.ClusterUnsettled,
-                $"Reconciling did not converge in {MostRoundsAlone} rounds and was paused; the last round {what}. This is a bug in Gantry: please report it with the server's log.")),
+                $"Reconciling did not converge in {MaxUnpromptedRounds} rounds and was paused; the last round {what}. This is a bug in Gantry: please report it with the server's log.")),
             ct);
 
         // The event is a change too. Any other changes at the same time count as something else.
         (_, seen, var sets) = GetScopeSince(seen);
         if (sets.Count == 1)
-            await WaitAsync(seen, _time.GetUtcNow() + FullPass, ct);
+            await WaitAsync(seen, _time.GetUtcNow() + FullPassInterval, ct);
         return seen;
     }
 

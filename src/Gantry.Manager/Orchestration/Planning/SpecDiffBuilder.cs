@@ -14,17 +14,17 @@ namespace Gantry.Manager.Orchestration.Planning;
 /// </summary>
 internal static class SpecDiffBuilder
 {
-    private const int LongestValue = 80;
+    private const int MaxValueLength = 80;
     private const int CommonShown = 20;
 
     // "sha256:" and the 12 digits that docker shows.
-    private const int DigestLetters = 19;
+    private const int ShortDigestLength = 19;
 
     // Their members are names chosen by users, so differences are listed by name; and their values may be secrets.
-    private static readonly HashSet<string> Maps = ["environment", "labels", "sysctls", "options", "args", "reserved"];
+    private static readonly HashSet<string> MapMembers = ["environment", "labels", "sysctls", "options", "args", "reserved"];
 
     // Lists whose order matters: shown as a whole.
-    private static readonly HashSet<string> Words = ["command", "entrypoint", "test"];
+    private static readonly HashSet<string> CommandMembers = ["command", "entrypoint", "test"];
 
     // For network attachments, dependencies, limits and probes.
     private static readonly string[] NameMembers = ["network", "service", "name", "kind"];
@@ -80,7 +80,7 @@ internal static class SpecDiffBuilder
             : [$"image {image}: each node now runs its own local image with this name"];
     }
 
-    private static string ShortenDigest(string digest) => digest.Length <= DigestLetters ? digest : digest[..DigestLetters] + "…";
+    private static string ShortenDigest(string digest) => digest.Length <= ShortDigestLength ? digest : digest[..ShortDigestLength] + "…";
 
     private static IEnumerable<string> DiffMember(string path, string name, ComparedSpec old, ComparedSpec next)
     {
@@ -89,11 +89,11 @@ internal static class SpecDiffBuilder
         var full = path + name;
         if (full == "environment")
             return [$"{full}: {DiffNames(ToPairs(old.Said), ToPairs(next.Said), variable => GetVariableMark(old, next, variable))}"];
-        if (Maps.Contains(name))
+        if (MapMembers.Contains(name))
             return [$"{full}: {DiffNames(ToPairs(old.Said), ToPairs(next.Said), _ => "")}"];
         if (old.Said is JsonObject || next.Said is JsonObject)
             return DiffMembers(name == "container" ? "" : $"{full}.", old, next);
-        var isList = (old.Said is JsonArray || next.Said is JsonArray) && !Words.Contains(name);
+        var isList = (old.Said is JsonArray || next.Said is JsonArray) && !CommandMembers.Contains(name);
         return isList
             ? [$"{full}: {DiffNames(IndexItems(old.Said), IndexItems(next.Said), _ => "")}"]
             : [$"{full}: {FormatChange((old.Text, old.GetOverrideMark(full)), (next.Text, next.GetOverrideMark(full)))}"];
@@ -143,7 +143,7 @@ internal static class SpecDiffBuilder
     private static string FormatChange((string Text, string Mark) old, (string Text, string Mark) next)
     {
         var from = Math.Max(0, old.Text.AsSpan().CommonPrefixLength(next.Text) - CommonShown);
-        return from == 0 || Math.Max(old.Text.Length, next.Text.Length) <= LongestValue
+        return from == 0 || Math.Max(old.Text.Length, next.Text.Length) <= MaxValueLength
             ? $"{Truncate(old.Text)}{old.Mark} → {Truncate(next.Text)}{next.Mark}"
             : $"…{Truncate(old.Text[from..])}{old.Mark} → …{Truncate(next.Text[from..])}{next.Mark}";
     }
@@ -169,7 +169,7 @@ internal static class SpecDiffBuilder
         return span == TimeSpan.Zero ? "0s" : string.Concat(parts.Where(p => p.Count > 0).Select(p => $"{p.Count:0.###}{p.Unit}"));
     }
 
-    private static string Truncate(string text) => text.Length <= LongestValue ? text : text[..LongestValue] + "…";
+    private static string Truncate(string text) => text.Length <= MaxValueLength ? text : text[..MaxValueLength] + "…";
 
     /// <summary>One of the two specs, or a part of it.</summary>
     /// <param name="Said">Without default values: specs are compared by what they set explicitly.</param>

@@ -9,7 +9,7 @@ namespace Gantry.Manager.Orchestration.Planning;
 internal static class WorkerSimulator
 {
     // Long enough in service to satisfy every rule that waits to see whether a task keeps running.
-    private static readonly TimeSpan ServedFor = TimeSpan.FromHours(1);
+    private static readonly TimeSpan SimulatedUptime = TimeSpan.FromHours(1);
 
     public static void Apply(Transaction tx, IEnumerable<ServiceTask> tasks, DateTimeOffset now)
     {
@@ -46,7 +46,7 @@ internal static class WorkerSimulator
         return task.IsInService ? task : task with
         {
             Observed = task.Observed with { State = TaskState.Running, Health = health },
-            InServiceSince = task.InServiceSince ?? now - ServedFor,
+            InServiceSince = task.InServiceSince ?? now - SimulatedUptime,
         };
     }
 

@@ -10,10 +10,10 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
 {
-    private static readonly ILookup<string, Service> Nobody = Array.Empty<Service>().ToLookup(service => service.Name);
+    private static readonly ILookup<string, Service> NoServices = Array.Empty<Service>().ToLookup(service => service.Name);
 
     private string? _stack;
-    private ILookup<string, Service> _repelling = Nobody;
+    private ILookup<string, Service> _repelling = NoServices;
 
     /// <summary>Finds the services that affect where this service's tasks may run, with the location of their tasks.</summary>
     public IReadOnlyList<ResolvedServiceAffinity> ResolveAffinities(Service service)
@@ -88,7 +88,7 @@ internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
         }
 
         _stack = stack;
-        _repelling = pairs is null ? Nobody : pairs.ToLookup(pair => pair.Service, pair => pair.By);
+        _repelling = pairs is null ? NoServices : pairs.ToLookup(pair => pair.Service, pair => pair.By);
         return _repelling;
     }
 }

@@ -134,7 +134,7 @@ internal sealed class BestNodeSearch
     private bool IsBetter(int leaf, int other, ulong start)
     {
         var (key, otherKey) = (_set.Scratch.GetTree(leaf).Least, _set.Scratch.GetTree(other).Least);
-        if ((key & NodeSortKey.Troubled) != (otherKey & NodeSortKey.Troubled))
+        if ((key & NodeSortKey.FailingNodeBit) != (otherKey & NodeSortKey.FailingNodeBit))
             return key < otherKey;
 
         var (path, otherPath) = (_groups.GetPath(leaf), _groups.GetPath(other));

@@ -7,7 +7,7 @@ internal sealed class ComputedNodeClassCache(SchedulingCycle set)
 {
     // A class takes about 20 bytes per node. A thousand different sets of constraints in one cycle is far beyond normal
     // use; beyond that it costs time, not memory.
-    private const int MostKept = 1_000;
+    private const int MaxEntries = 1_000;
 
     private readonly Dictionary<string, ComputedNodeClass> _kept = new(StringComparer.Ordinal);
     private ComputedNodeClass? _everything;
@@ -25,7 +25,7 @@ internal sealed class ComputedNodeClassCache(SchedulingCycle set)
             : string.Join('\n', placement.Constraints.Append("").Append(placement.Platform));
         if (_kept.TryGetValue(key, out var known))
             return known;
-        if (_kept.Count >= MostKept)
+        if (_kept.Count >= MaxEntries)
             _kept.Clear();
         return _kept[key] = new ComputedNodeClass(set, placement, admitsFlapping: false);
     }

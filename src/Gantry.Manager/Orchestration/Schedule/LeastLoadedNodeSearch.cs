@@ -9,7 +9,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlacementRequest query)
 {
     // This many rejections in a row mean that few nodes fit: then checking each node once is cheaper.
-    private const int MostRefusals = 32;
+    private const int MaxRejections = 32;
 
     // A group search first checks every node; this one skips about one node per task at worst. Measured on 667 nodes,
     // it is nearly twice as fast at 7 nodes per task, a fifth faster at 2 and no faster at 1.
@@ -32,7 +32,7 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlaceme
     public int Find(PendingTask slot, ulong start)
     {
         var byLoad = query.Class.CatchUpByLoad();
-        while (_refusals < MostRefusals && byLoad.Least != TournamentTree.None)
+        while (_refusals < MaxRejections && byLoad.Least != TournamentTree.None)
         {
             var place = byLoad.FindFirstMin(query.Class.ByRing.FindFirstFrom(start));
             var node = query.Class.ByRing.Nodes[place];

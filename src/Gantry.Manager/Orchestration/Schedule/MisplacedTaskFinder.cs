@@ -14,7 +14,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal static class MisplacedTaskFinder
 {
-    private const int Evicting = (1 << (int)NodeFilterKind.Platform) | (1 << (int)NodeFilterKind.Constraint);
+    private const int EvictingFilters = (1 << (int)NodeFilterKind.Platform) | (1 << (int)NodeFilterKind.Constraint);
 
     public static IReadOnlySet<TaskId> Find(Snapshot state, Service service, DateTimeOffset now)
     {
@@ -29,7 +29,7 @@ internal static class MisplacedTaskFinder
         {
             if (state.Find(onNode.Key) is not { State: NodeState.Ready } node)
                 continue;
-            if ((rules.GetFailedFilters(node) & Evicting) != 0)
+            if ((rules.GetFailedFilters(node) & EvictingFilters) != 0)
                 misplaced.UnionWith(onNode.Select(t => t.Id));
             else if (placement.MaxReplicasPerNode > 0)
                 misplaced.UnionWith(onNode.OrderBy(t => t.Slot).Skip(placement.MaxReplicasPerNode).Select(t => t.Id));

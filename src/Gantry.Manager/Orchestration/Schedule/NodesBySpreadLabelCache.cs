@@ -3,7 +3,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <summary>Caches the <see cref="SpreadTree"/> of each list of properties in this cycle.</summary>
 internal sealed class NodesBySpreadLabelCache(SchedulingCycle set)
 {
-    private const int MostKept = 100;
+    private const int MaxEntries = 100;
 
     private readonly Dictionary<string, SpreadTree> _kept = new(StringComparer.Ordinal);
     private SpreadTree? _flat;
@@ -16,7 +16,7 @@ internal sealed class NodesBySpreadLabelCache(SchedulingCycle set)
         var key = string.Join('\n', properties);
         if (_kept.TryGetValue(key, out var known))
             return known;
-        if (_kept.Count >= MostKept)
+        if (_kept.Count >= MaxEntries)
             _kept.Clear();
         return _kept[key] = new SpreadTree(set, properties);
     }

@@ -10,7 +10,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <summary>Assigns a node to every task that needs one and is due. Idempotent.</summary>
 internal sealed class PendingTaskScheduler
 {
-    private const int MostRefusalsTold = 3;
+    private const int MaxRejectionsShown = 3;
 
     private readonly Transaction _tx;
     private readonly DateTimeOffset _now;
@@ -101,8 +101,8 @@ internal sealed class PendingTaskScheduler
             .Where(ofNode => ofNode.All(r => r.Filter is NodeFilterKind.State or NodeFilterKind.Availability or NodeFilterKind.DiskFull))
             .Select(ofNode => ofNode.First())
             .ToList();
-        var rest = unavailable.Count > MostRefusalsTold ? $"; and {unavailable.Count - MostRefusalsTold} more" : "";
-        return unavailable.Count == 0 ? null : $"waiting for a node: {FormatRejections(unavailable.Take(MostRefusalsTold))}{rest}";
+        var rest = unavailable.Count > MaxRejectionsShown ? $"; and {unavailable.Count - MaxRejectionsShown} more" : "";
+        return unavailable.Count == 0 ? null : $"waiting for a node: {FormatRejections(unavailable.Take(MaxRejectionsShown))}{rest}";
     }
 
     private static EligibleNodes FindEligibleNodes(Snapshot state, Service service)
@@ -251,7 +251,7 @@ internal sealed class PendingTaskScheduler
     }
 
     // A few nodes are listed with their numbers; for many only the summary is shown, and explain lists the rest.
-    private static string FormatRejections(PlacementDecision.Unschedulable unplaced) => unplaced.Refusals.Count is > 0 and <= MostRefusalsTold
+    private static string FormatRejections(PlacementDecision.Unschedulable unplaced) => unplaced.Refusals.Count is > 0 and <= MaxRejectionsShown
         ? FormatRejections(unplaced.Refusals)
         : unplaced.Summary;
 

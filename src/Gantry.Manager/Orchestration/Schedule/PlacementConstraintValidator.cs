@@ -25,7 +25,7 @@ internal static class PlacementConstraintValidator
         foreach (var property in placement.SpreadOver)
         {
             if (NodeProperty.TryParse(property) is null)
-                problems.Add($"spread over '{property}': not a node property. Use {NodeProperty.Known}.");
+                problems.Add($"spread over '{property}': not a node property. Use {NodeProperty.KnownProperties}.");
         }
 
         if (placement.MaxReplicasPerNode < 0)

@@ -92,7 +92,7 @@ internal sealed class PlacementRun
             return -1;
 
         var candidate = _query.GetCandidate(node, slot);
-        var isTroubled = candidate.Failures >= NodeSortKey.TroublingFailures;
+        var isTroubled = candidate.Failures >= NodeSortKey.FailureThreshold;
         return _query.Class.Has(node) && _query.Accepts(candidate) && (slot.Only is not null || !isTroubled) ? node : -1;
     }
 

@@ -10,7 +10,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 internal sealed class SchedulingCycle
 {
     /// <summary>Maximum length of <see cref="Changes"/> per node: that takes no more memory than the rest of a node does.</summary>
-    private const int MostChanges = 64;
+    private const int MaxChanges = 64;
 
     private readonly Dictionary<NodeId, int> _indexes;
     private readonly Dictionary<string, ServiceTaskCounts> _counts = new(StringComparer.Ordinal);
@@ -57,7 +57,7 @@ internal sealed class SchedulingCycle
     /// <summary>See <see cref="TaskPlacer.TryReset"/>.</summary>
     public bool TryReset(Func<NodeId, (ResourceAmount Held, int Tasks)> heldOn)
     {
-        if (_hasPlacedVolumes || Changes.Count > MostChanges * Nodes.Length)
+        if (_hasPlacedVolumes || Changes.Count > MaxChanges * Nodes.Length)
             return false;
 
         _counts.Clear();

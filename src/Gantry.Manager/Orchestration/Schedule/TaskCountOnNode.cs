@@ -10,10 +10,10 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <param name="RecentFailures">Of the revision being placed, in the last 5 minutes. A stalled pull weighs as much as several.</param>
 internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailures = 0)
 {
-    private static readonly TimeSpan FailureMemory = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan FailureWindow = TimeSpan.FromMinutes(5);
 
     /// <summary>A pull takes minutes to count as stalled: with a shorter memory, two such nodes would be tried in turn for ever.</summary>
-    private static readonly TimeSpan RejectionMemory = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan RejectionWindow = TimeSpan.FromMinutes(30);
 
     /// <summary>Lists every node that has any.</summary>
     /// <param name="all">All tasks of the service.</param>
@@ -39,7 +39,7 @@ internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailure
     private static int CountRecentFailures(ServiceTask task, DateTimeOffset now)
     {
         if (task.State == TaskState.Rejected)
-            return now - task.EndedAt < RejectionMemory ? NodeSortKey.TroublingFailures : 0;
-        return (task.State == TaskState.Failed || task.Observed.FailedItsCheck) && now - task.EndedAt < FailureMemory ? 1 : 0;
+            return now - task.EndedAt < RejectionWindow ? NodeSortKey.FailureThreshold : 0;
+        return (task.State == TaskState.Failed || task.Observed.FailedItsCheck) && now - task.EndedAt < FailureWindow ? 1 : 0;
     }
 }

@@ -3,7 +3,7 @@ namespace Gantry.Manager.State.Sqlite;
 /// <summary>A dedicated thread for calls that block on the disk, so that a slow disk does not exhaust the thread pool.</summary>
 internal sealed class DedicatedThread : IAsyncDisposable
 {
-    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(2);
 
     private readonly object _lock = new();
     private readonly Queue<Action> _work = [];
@@ -75,7 +75,7 @@ internal sealed class DedicatedThread : IAsyncDisposable
             {
                 if (_isClosed)
                     return null;
-                if (!Monitor.Wait(_lock, _whenIdle is null ? Timeout.InfiniteTimeSpan : IdleAfter))
+                if (!Monitor.Wait(_lock, _whenIdle is null ? Timeout.InfiniteTimeSpan : IdleTimeout))
                     return Interlocked.Exchange(ref _whenIdle, null);
             }
 

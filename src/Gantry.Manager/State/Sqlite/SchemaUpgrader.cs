@@ -55,7 +55,7 @@ internal static class SchemaUpgrader
     {
         using var rows = database.Prepare("SELECT kind, key, modified, value FROM objects_by_key");
         using var put = database.Prepare("INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
-        Span<byte> buffer = stackalloc byte[SqliteRowKey.MostBytes];
+        Span<byte> buffer = stackalloc byte[SqliteRowKey.MaxBytes];
         while (rows.Step())
         {
             var (kind, modified) = (rows.GetInt64(0), rows.GetInt64(2));

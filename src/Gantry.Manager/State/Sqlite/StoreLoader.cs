@@ -60,7 +60,7 @@ internal static class StoreLoader
 internal readonly ref struct SqliteRowKey(ReadOnlySpan<byte> whole, int placeLength)
 {
     /// <summary>Long enough for the longest name, which contains a stack name of 63 bytes.</summary>
-    public const int MostBytes = 1_024;
+    public const int MaxBytes = 1_024;
 
     /// <summary>Place and key, as covered by the row's checksum.</summary>
     public ReadOnlySpan<byte> Whole { get; } = whole;

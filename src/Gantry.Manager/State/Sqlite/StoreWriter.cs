@@ -4,10 +4,10 @@ namespace Gantry.Manager.State.Sqlite;
 internal sealed class StoreWriter : IDisposable
 {
     // A checkpoint by the writer is the longest wait there is, and an unlimited log the worst disk use: spine.md section 6.
-    private const long LongestLogBytes = 64L << 20;
+    private const long MaxLogBytes = 64L << 20;
 
     // This much is written into the file in the background at once: a few milliseconds of disk time.
-    private const long CheckpointEveryBytes = 4L << 20;
+    private const long CheckpointIntervalBytes = 4L << 20;
 
     private const int PageBytes = 4_096;
 
@@ -60,11 +60,11 @@ internal sealed class StoreWriter : IDisposable
     {
         RunInTransaction(() => Write(batch));
         _objects += ComputeGrowth(batch);
-        if (_file.LogBytes > LongestLogBytes)
+        if (_file.LogBytes > MaxLogBytes)
             TruncateLog();
 
         _sinceCheckpoint += batch.Writes.Sum(w => PageBytes + (w.Write.Bytes?.Length ?? 0));
-        if (_sinceCheckpoint < CheckpointEveryBytes)
+        if (_sinceCheckpoint < CheckpointIntervalBytes)
             return false;
 
         _sinceCheckpoint = 0;
@@ -151,7 +151,7 @@ internal sealed class StoreWriter : IDisposable
         if (_database.Changes != 1)
             throw new StoreUnavailableException(StoreFailureReason.Lost, $"Another process has written to the database '{_file.Path}': it is no longer at revision {batch.Previous}.");
 
-        Span<byte> name = stackalloc byte[SqliteRowKey.MostBytes];
+        Span<byte> name = stackalloc byte[SqliteRowKey.MaxBytes];
         foreach (var (write, modifiedAt) in batch.Writes)
             Write(write, modifiedAt, name);
 

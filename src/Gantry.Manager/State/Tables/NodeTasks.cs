@@ -12,7 +12,7 @@ namespace Gantry.Manager.State.Tables;
 /// </summary>
 internal sealed class NodeTasks : TrieLeaf
 {
-    private const int Spare = 8;
+    private const int SpareCapacity = 8;
 
     private readonly InPlaceEditToken _owner;
     private SharedArray _array;
@@ -36,7 +36,7 @@ internal sealed class NodeTasks : TrieLeaf
 
     public (long CpuNanos, long MemoryBytes, int Tasks) Load => (_cpuNanos, _memoryBytes, Holding);
 
-    public static NodeTasks CreateEmpty(RandomId node, InPlaceEditToken edit) => new(node, edit, new SharedArray(edit, Spare));
+    public static NodeTasks CreateEmpty(RandomId node, InPlaceEditToken edit) => new(node, edit, new SharedArray(edit, SpareCapacity));
 
     /// <summary>Ordered by id.</summary>
     public IEnumerable<ServiceTask> GetAll() => _array.Tasks.Take(_count).OrderBy(t => t.Id);
@@ -46,7 +46,7 @@ internal sealed class NodeTasks : TrieLeaf
         var changed = ToEditable(edit);
         if (!changed._array.TryAdd(task, changed._count))
         {
-            changed._array = changed._array.Copy(changed._count, Spare + (changed._count / 4), edit);
+            changed._array = changed._array.Copy(changed._count, SpareCapacity + (changed._count / 4), edit);
             changed._array.TryAdd(task, changed._count);
         }
 
@@ -77,7 +77,7 @@ internal sealed class NodeTasks : TrieLeaf
         ? this
         : new NodeTasks(Id, edit, _array) { _count = _count, _cpuNanos = _cpuNanos, _memoryBytes = _memoryBytes, _pids = _pids, Holding = Holding };
 
-    private SharedArray GetEditableArray(InPlaceEditToken edit) => _array = _array.Owner == edit ? _array : _array.Copy(_count, Spare, edit);
+    private SharedArray GetEditableArray(InPlaceEditToken edit) => _array = _array.Owner == edit ? _array : _array.Copy(_count, SpareCapacity, edit);
 
     private int FindPosition(ServiceTask task)
     {

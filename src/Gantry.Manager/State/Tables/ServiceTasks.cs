@@ -9,10 +9,10 @@ namespace Gantry.Manager.State.Tables;
 internal sealed class ServiceTasks : TrieLeaf
 {
     // Half a kilobyte to copy; a service of 10,000 tasks has about 300 chunks.
-    private const int MostInChunk = 64;
+    private const int MaxChunkSize = 64;
 
     // Most services have one or two tasks.
-    private const int Spare = 2;
+    private const int SpareCapacity = 2;
 
     private readonly InPlaceEditToken _owner;
     private readonly List<TaskBlock> _chunks;
@@ -73,7 +73,7 @@ internal sealed class ServiceTasks : TrieLeaf
     private void Put(ServiceTask task, InPlaceEditToken edit)
     {
         if (_chunks.Count == 0)
-            _chunks.Add(new TaskBlock(edit, new ServiceTask[Spare], 0));
+            _chunks.Add(new TaskBlock(edit, new ServiceTask[SpareCapacity], 0));
 
         var at = FindChunk(task);
         var chunk = GetEditableChunk(at, edit);
@@ -86,9 +86,9 @@ internal sealed class ServiceTasks : TrieLeaf
             return;
         }
 
-        if (chunk.Count == MostInChunk)
+        if (chunk.Count == MaxChunkSize)
         {
-            _chunks.Insert(at + 1, chunk.SplitAt(~position == MostInChunk ? MostInChunk - 1 : MostInChunk / 2, edit));
+            _chunks.Insert(at + 1, chunk.SplitAt(~position == MaxChunkSize ? MaxChunkSize - 1 : MaxChunkSize / 2, edit));
             Put(task, edit);
             return;
         }
@@ -144,7 +144,7 @@ internal sealed class ServiceTasks : TrieLeaf
 
         public TaskBlock Copy(InPlaceEditToken edit)
         {
-            var copy = new ServiceTask[Math.Min(Count + Spare, MostInChunk)];
+            var copy = new ServiceTask[Math.Min(Count + SpareCapacity, MaxChunkSize)];
             _tasks.AsSpan(0, Count).CopyTo(copy);
             return new TaskBlock(edit, copy, Count);
         }
@@ -171,7 +171,7 @@ internal sealed class ServiceTasks : TrieLeaf
         public void Insert(int position, ServiceTask task)
         {
             if (Count == _tasks.Length)
-                Array.Resize(ref _tasks, Math.Min(Count * 2, MostInChunk));
+                Array.Resize(ref _tasks, Math.Min(Count * 2, MaxChunkSize));
             Array.Copy(_tasks, position, _tasks, position + 1, Count - position);
             _tasks[position] = task;
             Count++;
@@ -187,7 +187,7 @@ internal sealed class ServiceTasks : TrieLeaf
         /// <summary>Keeps the tasks before the position and returns the rest.</summary>
         public TaskBlock SplitAt(int position, InPlaceEditToken edit)
         {
-            var rest = new ServiceTask[MostInChunk];
+            var rest = new ServiceTask[MaxChunkSize];
             _tasks.AsSpan(position, Count - position).CopyTo(rest);
             Array.Clear(_tasks, position, Count - position);
             var cut = new TaskBlock(edit, rest, Count - position);

@@ -12,7 +12,7 @@ internal sealed class TaskTable : ObjectTable
 {
     public static readonly TaskTable Empty = new(new InPlaceEditToken(), new TaskRowNumbers(), default, 0);
 
-    private const int LeastUnused = 1_024;
+    private const int MinUnused = 1_024;
 
     private readonly InPlaceEditToken _owner;
     private TaskRowNumbers _numbers;
@@ -43,7 +43,7 @@ internal sealed class TaskTable : ObjectTable
     public TaskTable With(StoredRecord<ServiceTask> row, InPlaceEditToken edit)
     {
         var table = ToEditable(edit);
-        if (table._numbers.Count > (2 * table._count) + LeastUnused)
+        if (table._numbers.Count > (2 * table._count) + MinUnused)
             table.Renumber(edit);
         table.Put(row, edit);
         return table;

@@ -10,7 +10,7 @@ namespace Gantry.Manager.State.Tables;
 internal static class TrieCollisionNode
 {
     // Searched linearly: with more leaves a look-up would be slower than with another level.
-    private const int Most = 8;
+    private const int MaxLeaves = 8;
 
     public static object[] Create(TrieLeaf one, TrieLeaf other) => one.Id.CompareTo(other.Id) < 0 ? [one, other] : [other, one];
 
@@ -26,7 +26,7 @@ internal static class TrieCollisionNode
         var position = FindPosition(bucket, leaf.Id);
         if (position >= 0)
             return [.. bucket.AsSpan(0, position), leaf, .. bucket.AsSpan(position + 1)];
-        return bucket.Length < Most ? [.. bucket.AsSpan(0, ~position), leaf, .. bucket.AsSpan(~position)] : null;
+        return bucket.Length < MaxLeaves ? [.. bucket.AsSpan(0, ~position), leaf, .. bucket.AsSpan(~position)] : null;
     }
 
     /// <returns>The remaining leaf itself when only one is left; the same bucket when there is no such leaf.</returns>

@@ -13,7 +13,7 @@ internal sealed class ContainerUsageReader(string procFolder)
     // Version 1's value for "no limit": the largest multiple of the page size.
     private const long NoLimit = long.MaxValue - 0xFFFF;
 
-    private const int LongestText = 8192;
+    private const int MaxTextLength = 8192;
 
     private readonly CgroupMounts _mounts = CgroupMounts.Parse(File.ReadLines(Path.Combine(procFolder, "self", "mountinfo")));
 
@@ -172,7 +172,7 @@ internal sealed class ContainerUsageReader(string procFolder)
     // A third of the work of File.ReadAllText, which suits large files. The kernel gives the whole text at once.
     private static string ReadKernelText(string path)
     {
-        Span<byte> text = stackalloc byte[LongestText];
+        Span<byte> text = stackalloc byte[MaxTextLength];
         using var file = File.OpenHandle(path);
         return Encoding.ASCII.GetString(text[..RandomAccess.Read(file, text, fileOffset: 0)]);
     }

@@ -29,7 +29,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     /// Any host on the path can report a smaller MTU. If the path really is smaller, the kernel fragments WireGuard's
     /// packets.
     /// </summary>
-    private const int LeastMtu = 1280;
+    private const int MinMtu = 1280;
 
     /// <summary>Holds the node's own address where no interface of ours does.</summary>
     private const string Loopback = "lo";
@@ -99,7 +99,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
         // WireGuard would find a node that moved by its next packet, which may be a keepalive in 25 s.
         var moved = plan.FindMovedPeers(_encrypted ?? plan);
-        var dump = await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["show", name, "dump"], "", ct) is { IsOk: true } shown ? shown.Output : "";
+        var dump = await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["show", name, "dump"], "", ct) is { IsOk: true } shown ? shown.Output : "";
         var isChanged = moved.Count > 0 || !plan.IsIn(dump, secret);
         if (isChanged)
             await SyncAsync(plan.FormatWireGuardConfig(secret, MeshConfig.ParseConnectedPeers(dump).Except(moved).ToHashSet()), ct);
@@ -112,7 +112,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     private async Task SyncAsync(string configuration, CancellationToken ct)
     {
-        var set = await SystemCommandResult.TryRunAsync(WireGuardKey.Tool, ["syncconf", name, "/dev/stdin"], configuration, ct);
+        var set = await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["syncconf", name, "/dev/stdin"], configuration, ct);
         if (set is not { IsOk: true })
             throw new NetworkingException($"WireGuard cannot be set up: {set?.Errors.Trim() ?? "the wg command is missing"}. Containers on other nodes cannot be reached until this is fixed.");
     }
@@ -174,7 +174,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     // The smallest on the way to any node: a packet that is too large for one would be lost there.
     private async Task FollowPathMtuAsync(CancellationToken ct)
     {
-        var mtu = Math.Clamp(_addresses.Select(GetPathMtu).Min() ?? DefaultMtu, LeastMtu, DefaultMtu);
+        var mtu = Math.Clamp(_addresses.Select(GetPathMtu).Min() ?? DefaultMtu, MinMtu, DefaultMtu);
         if (mtu == _mtu)
             return;
         await RunAsync(["link", "set", name, "mtu", $"{mtu - Overhead}"], ct);

@@ -16,9 +16,9 @@ internal sealed partial class MeshReconciler(
     NodeId self, MeshInterface link, Func<IReadOnlyList<AssignedNetwork>> networks, Func<Task> made, Action<AppliedMeshConfig?> joined, TimeProvider time, ILogger<MeshReconciler> log)
     : BackgroundService
 {
-    private static readonly TimeSpan RepairPeriod = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     private readonly ChangeSignal _changed = new();
     private readonly ChangeSignal _settled = new();
@@ -52,7 +52,7 @@ internal sealed partial class MeshReconciler(
         var settled = _settled.Next;
         _assigned = mesh;
         _changed.Raise();
-        await Task.WhenAny(settled, Task.Delay(LongestWait, time, ct));
+        await Task.WhenAny(settled, Task.Delay(MaxWait, time, ct));
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -66,7 +66,7 @@ internal sealed partial class MeshReconciler(
                 _settled.Raise();
             }
 
-            await Task.WhenAny(change, network, Task.Delay(RepairPeriod, time, stoppingToken));
+            await Task.WhenAny(change, network, Task.Delay(RepairInterval, time, stoppingToken));
         }
     }
 

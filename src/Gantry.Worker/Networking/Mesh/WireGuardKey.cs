@@ -9,7 +9,7 @@ namespace Gantry.Worker.Networking.Mesh;
 /// <param name="Identity">The public part, which is shared with peers.</param>
 internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
 {
-    public const string Tool = "wg";
+    public const string Executable = "wg";
 
     private const string FileName = "mesh.key";
 
@@ -23,13 +23,13 @@ internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
         // A power cut during the first start of an earlier release may have left it empty.
         if (!File.Exists(path) || new FileInfo(path).Length == 0)
         {
-            if (await SystemCommandResult.TryRunAsync(Tool, ["genkey"], "", ct) is not { IsOk: true } made)
+            if (await SystemCommandResult.TryRunAsync(Executable, ["genkey"], "", ct) is not { IsOk: true } made)
                 return null;
             DurableFile.Write(path, Encoding.ASCII.GetBytes(made.Output));
         }
 
         var secret = (await File.ReadAllTextAsync(path, ct)).Trim();
-        return await SystemCommandResult.TryRunAsync(Tool, ["pubkey"], secret, ct) switch
+        return await SystemCommandResult.TryRunAsync(Executable, ["pubkey"], secret, ct) switch
         {
             null => null,
             { IsOk: true, Output: var known } => new WireGuardKey(secret, new WireGuardIdentity(known.Trim(), port)),

@@ -9,7 +9,7 @@ namespace Gantry.Worker.Session.Https;
 /// <summary>Joins this machine to a cluster. It verifies the manager by the join token before it sends any secret.</summary>
 internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvider time)
 {
-    private const int LongestAuthorities = 64 * 1024;
+    private const int MaxCaBundleBytes = 64 * 1024;
     private const string AuthorityPath = "/v1/link/authority";
 
     /// <exception cref="WorkerConnectionException">The manager cannot be reached, does not match the token, or rejects the node.</exception>
@@ -29,7 +29,7 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
     {
         var authority = await FetchAuthorityAsync(manager, token.Authority, ct);
         using var connection = new ManagerConnection(manager, ManagerCertificateValidator.CreateOptions([authority], own: null), time);
-        return (await connection.ShowAsync(AuthorityPath, ClusterIdHeader.Cluster, LongestAuthorities, ct)).Said;
+        return (await connection.ShowAsync(AuthorityPath, ClusterIdHeader.Cluster, MaxCaBundleBytes, ct)).Said;
     }
 
     // The other side is not authenticated yet. We accept only a certificate with the token's fingerprint from it.
@@ -42,7 +42,7 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
 #pragma warning restore CA5359
         };
         using var connection = new ManagerConnection(manager, anybody, time);
-        var (text, _) = await connection.ShowAsync(AuthorityPath, ClusterIdHeader.Cluster, LongestAuthorities, ct);
+        var (text, _) = await connection.ShowAsync(AuthorityPath, ClusterIdHeader.Cluster, MaxCaBundleBytes, ct);
         var shown = new X509Certificate2Collection();
         try
         {

@@ -11,8 +11,8 @@ namespace Gantry.Worker.Session.Https;
 /// </summary>
 internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, TimeProvider time) : IDisposable
 {
-    private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan BeatsAgainAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResendDelay = TimeSpan.FromSeconds(1);
 
     private readonly PipeReader _answers = PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: 512));
     private Task<HeartbeatResponse>? _next;
@@ -38,14 +38,14 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
         {
             do
             {
-                await stream.WriteAsync(line, ct).AsTask().WaitAsync(AnswersWithin, time, ct);
+                await stream.WriteAsync(line, ct).AsTask().WaitAsync(ResponseTimeout, time, ct);
                 _unanswered++;
             }
             while (!await TryWaitForResponseAsync(ct));
         }
         catch (TimeoutException late)
         {
-            throw new WorkerConnectionException($"{over.Manager} did not respond within {AnswersWithin.TotalSeconds:0.#} s.", late);
+            throw new WorkerConnectionException($"{over.Manager} did not respond within {ResponseTimeout.TotalSeconds:0.#} s.", late);
         }
         catch (Exception cut) when (cut is IOException or HttpRequestException or ObjectDisposedException)
         {
@@ -63,9 +63,9 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
             _next ??= ReadAsync(ct);
             try
             {
-                HandleResponse(await _next.WaitAsync(BeatsAgainAfter, time, ct));
+                HandleResponse(await _next.WaitAsync(ResendDelay, time, ct));
             }
-            catch (TimeoutException) when (over.Contact.Silence < AnswersWithin)
+            catch (TimeoutException) when (over.Contact.Silence < ResponseTimeout)
             {
                 return false;
             }

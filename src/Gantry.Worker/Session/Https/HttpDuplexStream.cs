@@ -5,7 +5,7 @@ namespace Gantry.Worker.Session.Https;
 /// <summary>A bidirectional stream over one request: writes go to the request body, reads come from the response body.</summary>
 internal sealed class HttpDuplexStream(Stream answer, Stream request, PushStreamContent body, HttpResponseMessage response, TimeProvider time) : UnseekableStream
 {
-    private static readonly TimeSpan ClosesWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => answer.ReadAsync(buffer, cancellationToken);
 
@@ -26,7 +26,7 @@ internal sealed class HttpDuplexStream(Stream answer, Stream request, PushStream
     public override async ValueTask DisposeAsync()
     {
         body.Close();
-        using var patience = new CancellationTokenSource(ClosesWithin, time);
+        using var patience = new CancellationTokenSource(CloseTimeout, time);
         try
         {
             await answer.CopyToAsync(Null, patience.Token);

@@ -16,13 +16,13 @@ namespace Gantry.Worker.Session.Https;
 /// </summary>
 internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCredentials credentials, TimeProvider time) : IManagerClient, IDisposable
 {
-    private const int LongestMessage = 64 << 20;
+    private const int MaxMessageLength = 64 << 20;
 
     /// <summary>
     /// Maximum number of old connections in a session that outlives many certificates. Beyond it the oldest are closed;
     /// responses in progress are still read to the end.
     /// </summary>
-    private const int MostLeft = 32;
+    private const int MaxRetiredConnections = 32;
 
     private readonly Lock _lock = new();
     private NodeCredentials _credentials = credentials;
@@ -72,8 +72,8 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
             var rest = read.Buffer;
             while (TryTake(ref rest, out var message))
                 yield return message;
-            if (rest.Length > LongestMessage)
-                throw new WorkerConnectionException($"{main.Manager} sent a message larger than {LongestMessage >> 20} MiB.");
+            if (rest.Length > MaxMessageLength)
+                throw new WorkerConnectionException($"{main.Manager} sent a message larger than {MaxMessageLength >> 20} MiB.");
             reader.AdvanceTo(rest.Start, rest.End);
             if (read.IsCompleted)
                 throw new WorkerConnectionException($"{main.Manager} closed the session.");
@@ -191,7 +191,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         if (_streams is not null)
             _left.Add(_streams);
         (_main, _streams) = (Connect(), null);
-        while (_left.Count > MostLeft)
+        while (_left.Count > MaxRetiredConnections)
         {
             _left[1].Dispose();
             _left.RemoveAt(1);

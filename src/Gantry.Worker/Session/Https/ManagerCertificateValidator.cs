@@ -8,7 +8,7 @@ namespace Gantry.Worker.Session.Https;
 /// <summary>Verifies a manager's certificate: only the cluster's CA is trusted.</summary>
 internal static class ManagerCertificateValidator
 {
-    private static readonly Oid ServerUse = new("1.3.6.1.5.5.7.3.1");
+    private static readonly Oid ServerAuthOid = new("1.3.6.1.5.5.7.3.1");
 
     /// <summary>
     /// TLS options for one connection. The name in the certificate is not checked: the CA signs only managers for this
@@ -25,7 +25,7 @@ internal static class ManagerCertificateValidator
     private static X509ChainPolicy CreatePolicy(X509Certificate2Collection authorities)
     {
         var policy = ClusterCertificateValidator.CreatePolicy(authorities);
-        policy.ApplicationPolicy.Add(ServerUse);
+        policy.ApplicationPolicy.Add(ServerAuthOid);
         return policy;
     }
 }

@@ -11,9 +11,9 @@ namespace Gantry.Worker.Session.Https;
 internal sealed class ManagerConnection : IDisposable
 {
     /// <summary>Timeout for a small request and its response.</summary>
-    private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan ConnectsWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);
     private static readonly MediaTypeHeaderValue Json = new("application/json");
 
     private readonly HttpClient _client;
@@ -30,7 +30,7 @@ internal sealed class ManagerConnection : IDisposable
             UseCookies = false,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
-            ConnectTimeout = ConnectsWithin,
+            ConnectTimeout = DialTimeout,
             SslOptions = tls,
         };
         _client = new HttpClient(handler) { BaseAddress = manager, Timeout = Timeout.InfiniteTimeSpan };
@@ -83,10 +83,10 @@ internal sealed class ManagerConnection : IDisposable
         var body = new PushStreamContent();
         var request = CreateRequest(HttpMethod.Post, path);
         request.Content = body;
-        var answer = await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), AnswersWithin, ct);
+        var answer = await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), ResponseTimeout, ct);
         try
         {
-            var opened = await body.Opened.WaitAsync(AnswersWithin, _time, ct);
+            var opened = await body.Opened.WaitAsync(ResponseTimeout, _time, ct);
             return new HttpDuplexStream(await answer.Content.ReadAsStreamAsync(ct), opened, body, answer, _time);
         }
         catch (Exception cut)
@@ -114,7 +114,7 @@ internal sealed class ManagerConnection : IDisposable
         var request = CreateRequest(method, path);
         if (body is not null)
             request.Content = new ByteArrayContent(body) { Headers = { ContentType = Json } };
-        return await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), within ?? AnswersWithin, ct);
+        return await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), within ?? ResponseTimeout, ct);
     }
 
     private async Task<HttpResponseMessage> EnsureSuccessAsync(Task<HttpResponseMessage> sent, TimeSpan within, CancellationToken ct)

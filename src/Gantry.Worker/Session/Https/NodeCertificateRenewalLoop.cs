@@ -11,11 +11,11 @@ namespace Gantry.Worker.Session.Https;
 internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient link, TimeProvider time, ILogger<NodeCertificateRenewalLoop> log) : BackgroundService
 {
     // The clock may be set forward, which a timer does not notice, so check it regularly.
-    private static readonly TimeSpan LookEvery = TimeSpan.FromHours(1);
-    private static readonly TimeSpan AtMostEvery = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinRenewalInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>Short enough for a CA rotation that waits for this node, and long enough not to retry at every heartbeat.</summary>
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -29,13 +29,13 @@ internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient link
             {
                 // If this clock is ahead of the manager's by more than a short certificate's lifetime, every
                 // certificate looks expired.
-                leastWait = await TryRenewAsync(stoppingToken) ? AtMostEvery : TimeSpan.Zero;
-                await Task.Delay(RetryAfter, time, stoppingToken);
+                leastWait = await TryRenewAsync(stoppingToken) ? MinRenewalInterval : TimeSpan.Zero;
+                await Task.Delay(RetryDelay, time, stoppingToken);
                 continue;
             }
 
             using var look = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-            await Task.WhenAny(behind, Task.Delay(left < LookEvery ? left : LookEvery, time, look.Token));
+            await Task.WhenAny(behind, Task.Delay(left < PollInterval ? left : PollInterval, time, look.Token));
             await look.CancelAsync();
             leastWait = TimeSpan.Zero;
             stoppingToken.ThrowIfCancellationRequested();

@@ -13,7 +13,7 @@ namespace Gantry.Worker.Session.Https;
 internal sealed class NodeCredentialsStore(string path)
 {
     private const string KeyFile = "node.key";
-    private const string AnswerFile = "node.json";
+    private const string JoinResponseFile = "node.json";
 
     /// <summary>Fingerprints of all CAs that the node has ever trusted, one per line.</summary>
     private const string AuthoritiesFile = "authorities.sha256";
@@ -34,16 +34,16 @@ internal sealed class NodeCredentialsStore(string path)
     /// <exception cref="InvalidDataException">The files are unreadable or incomplete.</exception>
     public NodeCredentials? Read()
     {
-        if (!File.Exists(GetPath(AnswerFile)))
+        if (!File.Exists(GetPath(JoinResponseFile)))
             return null;
         try
         {
-            var answer = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(GetPath(AnswerFile)));
+            var answer = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(GetPath(JoinResponseFile)));
             return CreateCredentials(answer, File.ReadAllText(GetPath(KeyFile)));
         }
         catch (Exception damaged) when (damaged is System.Text.Json.JsonException or CryptographicException or FileNotFoundException)
         {
-            throw new InvalidDataException($"Cannot read the identity of this node in {Path}: {damaged.Message} Move {AnswerFile} away, and join again with a new token.", damaged);
+            throw new InvalidDataException($"Cannot read the identity of this node in {Path}: {damaged.Message} Move {JoinResponseFile} away, and join again with a new token.", damaged);
         }
     }
 
@@ -52,7 +52,7 @@ internal sealed class NodeCredentialsStore(string path)
     {
         var credentials = CreateCredentials(answer, File.ReadAllText(GetPath(KeyFile)));
         SaveKnownAuthorities(credentials.Fingerprints);
-        Write(AnswerFile, JsonWithoutDefaults.WriteBytes(answer));
+        Write(JoinResponseFile, JsonWithoutDefaults.WriteBytes(answer));
         return credentials;
     }
 

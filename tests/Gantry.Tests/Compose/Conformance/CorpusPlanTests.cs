@@ -11,7 +11,7 @@ namespace Gantry.Tests.Compose.Conformance;
 public sealed partial class CorpusPlanTests(ITestOutputHelper output)
 {
     // The score must not fall. Why others are not planned stands below, beside one file whose constraint has an empty value.
-    private const int LeastPlanned = 392;
+    private const int MinPlanned = 392;
     private const string EmptyConstraint = "vegasbrianc/prometheus/pwd-stack.yml";
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed partial class CorpusPlanTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"Of {accepted} files that are accepted {planned} are planned.");
-        Assert.True(planned >= LeastPlanned, $"Only {planned} files are planned, fewer than {LeastPlanned} before.");
+        Assert.True(planned >= MinPlanned, $"Only {planned} files are planned, fewer than {MinPlanned} before.");
     }
 
     [GeneratedRegex("""

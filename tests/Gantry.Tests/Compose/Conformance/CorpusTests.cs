@@ -6,8 +6,8 @@ namespace Gantry.Tests.Compose.Conformance;
 public sealed class CorpusTests(ITestOutputHelper output)
 {
     // Scores that must not fall: files accepted of all, and of those that an oracle accepts.
-    private const int LeastAccepted = 495;
-    private const int LeastOfOracles = 434;
+    private const int MinAccepted = 495;
+    private const int MinOfOracles = 434;
 
     [Fact]
     public void Every_file_is_read_or_refused_for_a_named_reason()
@@ -28,7 +28,7 @@ public sealed class CorpusTests(ITestOutputHelper output)
 
         output.WriteLine($"{accepted} of {total} files accepted. Why others are not:");
         Print(reasons);
-        Assert.True(accepted >= LeastAccepted, $"Only {accepted} files are accepted, fewer than {LeastAccepted} before.");
+        Assert.True(accepted >= MinAccepted, $"Only {accepted} files are accepted, fewer than {MinAccepted} before.");
     }
 
     /// <summary>What docker or docker-compose takes and we do not stands in refused.txt.</summary>
@@ -50,7 +50,7 @@ public sealed class CorpusTests(ITestOutputHelper output)
 
         output.WriteLine($"Of {total} files that an oracle accepts {accepted} are accepted.");
         ReasonedList.AssertIs("refused.txt", refused);
-        Assert.True(accepted >= LeastOfOracles, $"Only {accepted} files of the oracles are accepted, fewer than {LeastOfOracles} before.");
+        Assert.True(accepted >= MinOfOracles, $"Only {accepted} files of the oracles are accepted, fewer than {MinOfOracles} before.");
     }
 
     [Fact]

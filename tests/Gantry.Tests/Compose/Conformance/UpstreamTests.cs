@@ -9,10 +9,10 @@ namespace Gantry.Tests.Compose.Conformance;
 /// <summary>compose-go's own cases of loading. Those of templates, dotenv files and short forms are in tests of these.</summary>
 public sealed class UpstreamTests(ITestOutputHelper output)
 {
-    private const int LeastExpectations = 293;
+    private const int MinExpectations = 293;
 
     // Of 321: 29 more are asked by hand, and 45 are refused alone.
-    private const int LeastCases = 257;
+    private const int MinCases = 257;
 
     // Tables of inputs without a compose file around them: their expected values stand in these tests.
     private static readonly string[] ByHand = ["dotenv/", "template/", "format/", "types/", "interpolation/", "transform/envfile_test.go", "loader/validate_test.go"];
@@ -34,7 +34,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
 
         output.WriteLine($"{paragraphs.Count} expectations.");
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
-        Assert.True(paragraphs.Count >= LeastExpectations, $"{paragraphs.Count} expectations, fewer than {LeastExpectations} before.");
+        Assert.True(paragraphs.Count >= MinExpectations, $"{paragraphs.Count} expectations, fewer than {MinExpectations} before.");
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
 
         output.WriteLine($"Of {cases.Count} cases {expected.Count} have upstream's result, {byHand.Count} are asked by hand, {refused.Count} are refused for a reason, {silent.Count} are read alone.");
         Assert.Equal(Otherwise.Order(StringComparer.Ordinal), silent);
-        Assert.True(expected.Count >= LeastCases, $"{expected.Count} cases have upstream's result, fewer than {LeastCases} before.");
+        Assert.True(expected.Count >= MinCases, $"{expected.Count} cases have upstream's result, fewer than {MinCases} before.");
     }
 
     /// <summary>

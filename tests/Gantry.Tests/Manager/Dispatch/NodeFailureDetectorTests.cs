@@ -15,7 +15,7 @@ namespace Gantry.Tests.Manager.Dispatch;
 /// </summary>
 public sealed class NodeFailureDetectorTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ManualTime _time = new();
 
@@ -46,13 +46,13 @@ public sealed class NodeFailureDetectorTests
         await AsleepAsync();
         Assert.Equal(expected, store.Current.Find(node.Id)?.State);
         await leadership.CancelAsync();
-        await watching.WaitAsync(Patience, TimeProvider.System, Ct);
+        await watching.WaitAsync(WaitTimeout, TimeProvider.System, Ct);
     }
 
     // The watch writes in threads of its own; when it has nothing more to write it waits for a time.
     private async Task AsleepAsync()
     {
         for (var since = TimeProvider.System.GetTimestamp(); _time.Waiting == 0; await Task.Yield())
-            Assert.True(TimeProvider.System.GetElapsedTime(since) < Patience, "The watch does not come to rest.");
+            Assert.True(TimeProvider.System.GetElapsedTime(since) < WaitTimeout, "The watch does not come to rest.");
     }
 }

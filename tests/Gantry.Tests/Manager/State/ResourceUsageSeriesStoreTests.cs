@@ -105,7 +105,7 @@ public sealed class ResourceUsageSeriesStoreTests
 
     private void Record(TimeSpan? after = null)
     {
-        _now += after ?? ResourceUsageSeries.SampleEvery;
+        _now += after ?? ResourceUsageSeries.SampleInterval;
         _usages.History.Record(_state.State, _usages, _now);
     }
 

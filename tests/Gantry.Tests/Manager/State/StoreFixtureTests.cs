@@ -135,7 +135,7 @@ public sealed class StoreFixtureTests : IDisposable
         using var database = DatabaseConnection.Open(path);
         var value = Encoding.UTF8.GetBytes(
             """{"id":"aaaaaaaaaaaaaaaa","name":"later","state":"hibernating","availability":"active","address":"192.0.2.9","mood":{"good":true},"facts":{"os":"","architecture":"","engineVersion":"","engineApiVersion":"","cpus":0,"memoryBytes":0,"diskBytes":0},"index":1,"createdAt":"2030-01-01T00:00:00+00:00"}""");
-        var name = SqliteRowKey.Create("", "aaaaaaaaaaaaaaaa", stackalloc byte[SqliteRowKey.MostBytes]);
+        var name = SqliteRowKey.Create("", "aaaaaaaaaaaaaaaa", stackalloc byte[SqliteRowKey.MaxBytes]);
         using (var insert = database.Prepare("INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (7, ?1, ?2, 3, ?3, ?4)"))
             insert.Bind(1, name.Place).Bind(2, name.Key).Bind(3, RowChecksum.Compute(7, 3, name.Whole, value)).Bind(4, value).Run();
 

@@ -16,7 +16,7 @@ public sealed class ApiFuzzTests
 
     private static readonly int Count = int.Parse(Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000", CultureInfo.InvariantCulture);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly string[] Words =
     [
@@ -58,7 +58,7 @@ public sealed class ApiFuzzTests
                 request.Content = new StringContent(body, Encoding.UTF8, "application/json");
 
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-            patience.CancelAfter(Patience);
+            patience.CancelAfter(WaitTimeout);
             using var answer = await rig.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, patience.Token);
 
             // 503 is the answer when no worker can be asked, as here.

@@ -8,8 +8,8 @@ namespace Gantry.Tests.Manager.Transport;
 /// <summary>One key, one change: for ten minutes, within bounds, and also for two that come at once.</summary>
 public sealed class IdempotencyCacheTests
 {
-    private const int MostKept = 1_000;
-    private const int MostBytes = 32 << 20;
+    private const int MaxKept = 1_000;
+    private const int MaxBytes = 32 << 20;
 
     private static readonly TimeSpan TenMinutes = TimeSpan.FromMinutes(10);
 
@@ -123,11 +123,11 @@ public sealed class IdempotencyCacheTests
     [Fact]
     public async Task Of_very_many_the_oldest_are_forgotten()
     {
-        for (var i = 0; i <= MostKept + 1; i++)
+        for (var i = 0; i <= MaxKept + 1; i++)
             await ChangeAsync($"k{i}");
         var before = _changes;
 
-        await ChangeAsync($"k{MostKept + 1}");
+        await ChangeAsync($"k{MaxKept + 1}");
         Assert.Equal(before, _changes);
         await ChangeAsync("k0");
 
@@ -138,7 +138,7 @@ public sealed class IdempotencyCacheTests
     public async Task Of_very_large_answers_the_oldest_are_forgotten()
     {
         foreach (var key in (string[])["a", "b", "c"])
-            await ChangeAsync(key, bytes: MostBytes / 2);
+            await ChangeAsync(key, bytes: MaxBytes / 2);
         var before = _changes;
 
         await ChangeAsync("c");
@@ -155,7 +155,7 @@ public sealed class IdempotencyCacheTests
         var slow = _requests.ExecuteOnceAsync(Request("slow"), () => CountAsync(gate.Task));
         _time.Advance(TenMinutes + TimeSpan.FromSeconds(1));
         await ChangeAsync("other");
-        gate.SetResult(new ApiResponse(200, new byte[MostBytes + 1]));
+        gate.SetResult(new ApiResponse(200, new byte[MaxBytes + 1]));
         await slow;
 
         await ChangeAsync("k");

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Planning.Explaining;
 /// <summary>Lists the tasks that still hold up the draining of a node, and why. Pure.</summary>
 internal static class DrainBlockerFinder
 {
-    private const int SlotsNamed = 3;
+    private const int MaxSlotsShown = 3;
 
     /// <summary>First the tasks still on the node, then those that left it and cannot be placed; by name.</summary>
     public static IEnumerable<DrainBlockingTask> Find(Snapshot state, NodeId node)
@@ -85,7 +85,7 @@ internal static class DrainBlockerFinder
         var most = DisruptionBudget.GetMaxUnavailable(service);
         if (missing.Count < most)
             return "";
-        var named = string.Join(", ", missing.Take(SlotsNamed).Select(slot => $"{service.FullName}.{slot}")) + (missing.Count > SlotsNamed ? ", …" : "");
+        var named = string.Join(", ", missing.Take(MaxSlotsShown).Select(slot => $"{service.FullName}.{slot}")) + (missing.Count > MaxSlotsShown ? ", …" : "");
         return $" It keeps running: {missing.Count} of {service.WantedReplicas} {(missing.Count == 1 ? "is" : "are")} already unavailable ({named}), and at most {most} may be.";
     }
 

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Planning.Explaining;
 internal static partial class EngineErrorAdvisor
 {
     // First the engine's error text, for 20.10 and later; then the advice. {0} is the service, {1} its node.
-    private static readonly (Regex Words, string Advice)[] Known =
+    private static readonly (Regex Words, string Advice)[] KnownErrors =
     [
         (CapabilitiesRegex(), "Node {1} may not grant all capabilities that {0} needs, for example in a restricted virtual server or sandbox: "
             + "remove privileged, keep only the required and available capabilities in cap_add, or use deploy.placement.constraints to run {0} on another node."),
@@ -41,7 +41,7 @@ internal static partial class EngineErrorAdvisor
         if (ended.Observed is not { ExitCode: null, StartedAt: null, Message: { Length: > 0 } message })
             return null;
         var node = ended.NodeId is { } id ? state.Find(id)?.Name ?? $"{id}" : "its node";
-        return Array.Find(Known, k => k.Words.IsMatch(message)) is { Advice: { } advice } ? string.Format(null, advice, ended.Service, node) : null;
+        return Array.Find(KnownErrors, k => k.Words.IsMatch(message)) is { Advice: { } advice } ? string.Format(null, advice, ended.Service, node) : null;
     }
 
     [GeneratedRegex("unable to apply caps: operation not permitted")]

@@ -10,16 +10,16 @@ namespace Gantry.Manager.Orchestration.Planning.Explaining;
 /// <summary>The score table that explains where a task was placed: the nodes that fit, best first, then a few that do not.</summary>
 internal static class PlacementScoreExplainer
 {
-    private const int MostScored = 10;
-    private const int MostRefusing = 10;
+    private const int MaxScoredNodes = 10;
+    private const int MaxRejectedNodes = 10;
 
     public static List<NodeFitResult> Explain(NodeRanking survey, ServiceTask task)
     {
         var own = survey.Scores.FirstOrDefault(s => s.NodeId == task.NodeId);
-        var shown = survey.Scores.Take(MostScored).ToList();
+        var shown = survey.Scores.Take(MaxScoredNodes).ToList();
         if (own is not null && !shown.Contains(own))
             shown.Add(own);
-        var refusing = TaskExplainer.ToNodeResults(survey.Refusals.OrderBy(r => r.NodeId == task.NodeId ? 0 : 1)).Take(MostRefusing);
+        var refusing = TaskExplainer.ToNodeResults(survey.Refusals.OrderBy(r => r.NodeId == task.NodeId ? 0 : 1)).Take(MaxRejectedNodes);
         return [.. shown.Select(s => ToFitResult(s, survey.Strategy, task)), .. refusing];
     }
 

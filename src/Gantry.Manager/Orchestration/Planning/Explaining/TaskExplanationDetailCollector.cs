@@ -10,7 +10,7 @@ internal static class TaskExplanationDetailCollector
     public const string LastExit = "last exit";
     public const string EngineWarning = "engine warning";
 
-    private const int LongestOutput = 1_000;
+    private const int MaxOutputLength = 1_000;
 
     public static IReadOnlyList<ExplanationDetail> Collect(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
@@ -78,5 +78,5 @@ internal static class TaskExplanationDetailCollector
         _ => $"{span.TotalDays:0} days",
     };
 
-    private static string? Truncate(string? text) => text is { Length: > LongestOutput } ? text[..LongestOutput] + "…" : text?.Trim();
+    private static string? Truncate(string? text) => text is { Length: > MaxOutputLength } ? text[..MaxOutputLength] + "…" : text?.Trim();
 }

@@ -17,7 +17,7 @@ namespace Gantry.Manager.Orchestration.Planning.Rebalancing;
 internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadOnlyList<PlannedMove> Moves)
 {
     /// <summary>Checking all nodes for a task takes a while; the remaining tasks are checked in the next plan.</summary>
-    private const int MostLookedAt = 200;
+    private const int MaxCandidates = 200;
 
     private static readonly CommitSizeLimits NoLimits = new(int.MaxValue, Bytes: null);
 
@@ -51,7 +51,7 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
 
     /// <param name="before">The state without the planned moves: a task already moved in the copy is not moved again.</param>
     private static PlannedMove? FindBestMove(Snapshot state, Snapshot before, HashSet<ServiceId> full, DateTimeOffset now) =>
-        FindCandidates(state, before, full).Take(MostLookedAt)
+        FindCandidates(state, before, full).Take(MaxCandidates)
             .Select(task => PlanMove(state, task, now)).OfType<PlannedMove>()
             .OrderBy(m => m.Gain).ThenBy(m => m.Task.Name, StringComparer.Ordinal).ThenBy(m => m.Task.Id)
             .FirstOrDefault();

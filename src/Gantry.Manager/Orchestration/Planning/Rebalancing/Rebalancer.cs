@@ -13,7 +13,7 @@ internal static class Rebalancer
     /// Minimum time between two automatic plans, and after a node joined or was lost: the effect of earlier moves must
     /// be visible first.
     /// </summary>
-    private static readonly TimeSpan Calm = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Cooldown = TimeSpan.FromMinutes(1);
 
     /// <param name="actor">Null for an automatic plan.</param>
     public static void Put(Transaction tx, RebalancePlan plan, Actor? actor, DateTimeOffset now)
@@ -44,6 +44,6 @@ internal static class Rebalancer
             return;
         Put(tx, RebalancePlan.Create(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, now), actor: null, now);
 
-        bool IsRecent(DateTimeOffset? at) => at is { } known && now - known < Calm;
+        bool IsRecent(DateTimeOffset? at) => at is { } known && now - known < Cooldown;
     }
 }

@@ -11,9 +11,9 @@ namespace Gantry.Manager.Orchestration.Planning.Rebalancing;
 internal static class TaskMoveEvaluator
 {
     /// <summary>Share of a node's capacity.</summary>
-    private const double LeastShare = 0.1;
+    private const double MinShare = 0.1;
 
-    private const int LeastTasks = 2;
+    private const int MinTasks = 2;
 
     /// <returns>Null when the task should stay where it is.</returns>
     public static (MoveGain Gain, string Why)? Evaluate(NodeScore here, NodeScore there, string service)
@@ -40,10 +40,10 @@ internal static class TaskMoveEvaluator
     private static (MoveGain, string)? CompareLoad(NodeScore here, NodeScore there)
     {
         var share = here.HeldShareAfter - there.HeldShareAfter;
-        if (share >= LeastShare)
+        if (share >= MinShare)
             return (new MoveGain(3, share), string.Create(CultureInfo.InvariantCulture, $"{here.HeldShareAfter:0%} of {here.Node} is reserved, and only {there.HeldShareAfter:0%} of {there.Node} would be after the move"));
         var tasks = here.Tasks - there.Tasks;
-        return tasks >= LeastTasks && share > -LeastShare
+        return tasks >= MinTasks && share > -MinShare
             ? (new MoveGain(4, tasks), $"{here.Node} runs {here.Tasks + 1} tasks, {there.Node} {there.Tasks}")
             : null;
     }

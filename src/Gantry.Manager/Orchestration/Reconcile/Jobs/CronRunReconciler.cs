@@ -11,13 +11,13 @@ namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 internal static class CronRunReconciler
 {
     /// <summary>A run that starts later than this was missed. A restart of the server takes less.</summary>
-    private static readonly TimeSpan Punctual = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StartTolerance = TimeSpan.FromMinutes(1);
 
     /// <summary>If a stored time is further ahead than this, the clock was badly wrong and the schedule starts anew.</summary>
-    private static readonly TimeSpan MostAhead = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxClockLead = TimeSpan.FromHours(1);
 
     /// <summary>Runs that never finish, for example because no node has room, must not fill the store.</summary>
-    private const int MostUnfinished = 100;
+    private const int MaxUnfinished = 100;
 
     public static void Apply(ReconcileContext context, Service service, CronPolicy cron)
     {
@@ -33,10 +33,10 @@ internal static class CronRunReconciler
         var delay = JobRunQueries.GetJitter(service, cron);
         var until = context.Now - delay;
         var handled = GetLastHandledTime(context, service, cron);
-        if (handled is null || handled > context.Now + MostAhead)
+        if (handled is null || handled > context.Now + MaxClockLead)
             Restart(context, service, new ObservedCronSchedule(cron.Schedule, cron.TimeZone, context.Now, context.Tx.State.GetRuns(service.Id).LastOrDefault()?.Number ?? 0));
         else if (schedule.GetLastOccurrence(handled.Value, until) is { } due)
-            CreateScheduledRun(context, service, cron, due, isLate: until - due > Punctual);
+            CreateScheduledRun(context, service, cron, due, isLate: until - due > StartTolerance);
 
         // Never earlier than the time from which the schedule counts.
         if (schedule.GetNextOccurrence(handled > until ? handled.Value : handled is null ? context.Now : until) is { } next)
@@ -66,7 +66,7 @@ internal static class CronRunReconciler
             JobReconciler.Finish(context, run, JobRunState.Skipped, "No server was running at the scheduled time, or the clock was changed.");
         else if (cron.Overlap == CronOverlapPolicy.Forbid && earlier.Count > 0)
             JobReconciler.Finish(context, run, JobRunState.Skipped, $"Run {earlier[0].Number} had not finished.");
-        else if (earlier.Count >= MostUnfinished)
+        else if (earlier.Count >= MaxUnfinished)
             JobReconciler.Finish(context, run, JobRunState.Skipped, $"{earlier.Count} earlier runs have not finished.");
         else if (cron.Overlap == CronOverlapPolicy.Replace)
             earlier.ForEach(old => JobReconciler.Finish(context, old, JobRunState.Cancelled, $"Replaced by run {run.Number}."));

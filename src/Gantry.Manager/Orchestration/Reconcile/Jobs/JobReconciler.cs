@@ -12,7 +12,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 internal static class JobReconciler
 {
     /// <summary>For its output to be read.</summary>
-    private static readonly TimeSpan OneOffsKeptFor = TimeSpan.FromHours(1);
+    private static readonly TimeSpan OneOffRetention = TimeSpan.FromHours(1);
 
     public static void Apply(ReconcileContext context, Service service)
     {
@@ -64,7 +64,7 @@ internal static class JobReconciler
 
     private static void RemoveWhenRead(ReconcileContext context, Service oneOff)
     {
-        if (JobRunQueries.FindLatestRun(context.Tx.State, oneOff)?.FinishedAt + OneOffsKeptFor is not { } due)
+        if (JobRunQueries.FindLatestRun(context.Tx.State, oneOff)?.FinishedAt + OneOffRetention is not { } due)
             return;
         if (due <= context.Now)
             context.Tx.Put(oneOff with { IsRemoved = true });

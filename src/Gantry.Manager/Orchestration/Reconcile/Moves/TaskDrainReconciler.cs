@@ -13,7 +13,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Moves;
 internal static class TaskDrainReconciler
 {
     /// <summary>After a replacement of a misplaced task failed, the next one is tried after this time.</summary>
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
     /// <returns>True when the slot has changed.</returns>
     public static bool Apply(ReconcileContext context, Service service, SlotTasks slot, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
@@ -63,7 +63,7 @@ internal static class TaskDrainReconciler
 
         if (FindSuccessor(slot, task, leaving) is not { } successor)
         {
-            var retryAt = slot.Tasks.Where(t => t.HasEnded && t.CreatedAt > task.CreatedAt).Max(t => t.EndedAt) + RetryAfter;
+            var retryAt = slot.Tasks.Where(t => t.HasEnded && t.CreatedAt > task.CreatedAt).Max(t => t.EndedAt) + RetryDelay;
             if (retryAt > context.Now)
                 context.Schedule.Schedule(service.Id, retryAt.Value);
             else if (leaving.CanReplace(slot))

@@ -14,7 +14,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Restarts;
 internal static class LostTaskReconciler
 {
     /// <summary>After this time, a task that waits for its lost node is given up.</summary>
-    private static readonly TimeSpan GivenUpAfter = TimeSpan.FromHours(24);
+    private static readonly TimeSpan OrphanTimeout = TimeSpan.FromHours(24);
 
     public static void Apply(ReconcileContext context, Service service)
     {
@@ -59,9 +59,9 @@ internal static class LostTaskReconciler
         var tie = LostTaskRetentionReason.Find(context.Tx.State, service);
         var due = task switch
         {
-            { IsLost: true, Desired: <= DesiredTaskState.Running, LostAt: { } lost } => ClampToObservedTime(context, lost) + GivenUpAfter,
+            { IsLost: true, Desired: <= DesiredTaskState.Running, LostAt: { } lost } => ClampToObservedTime(context, lost) + OrphanTimeout,
             { Desired: > DesiredTaskState.Running } => since,
-            _ => since + (tie is null ? service.Spec.NodeLoss?.ReplaceAfter ?? TimeSpan.Zero : GivenUpAfter),
+            _ => since + (tie is null ? service.Spec.NodeLoss?.ReplaceAfter ?? TimeSpan.Zero : OrphanTimeout),
         };
         if (due > context.Now)
             context.Schedule.Schedule(service.Id, due);

@@ -8,13 +8,13 @@ namespace Gantry.Manager.Orchestration.Reconcile.Restarts;
 internal abstract record RestartDecision
 {
     /// <summary>A task that was in service this long was not in a crash loop: the slot's restart count is reset.</summary>
-    private static readonly TimeSpan ServedWell = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan BackoffResetUptime = TimeSpan.FromMinutes(1);
 
     /// <summary>This many restarts in a row are a crash loop.</summary>
     private const int CrashLoopRestarts = 3;
 
     /// <summary>A task that was in service this long is restarted without delay the first time.</summary>
-    private static readonly TimeSpan ServedAWhile = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ImmediateRestartUptime = TimeSpan.FromSeconds(10);
 
     private RestartDecision() { }
 
@@ -34,7 +34,7 @@ internal abstract record RestartDecision
     public sealed record GiveUp(string Reason) : RestartDecision;
 
     /// <summary>When a task of a crash loop will have run long enough to end it. Null: it is not in service.</summary>
-    public static DateTimeOffset? GetCrashLoopEnd(ServiceTask task) => task.IsInService ? task.InServiceSince + ServedWell : null;
+    public static DateTimeOffset? GetCrashLoopEnd(ServiceTask task) => task.IsInService ? task.InServiceSince + BackoffResetUptime : null;
 
     /// <returns>The task whose failure is final, if a slot of the service stays without a task of the current revision for that reason; otherwise null.</returns>
     public static ServiceTask? FindFinalFailure(Snapshot state, Service service, DateTimeOffset now) => SlotTasks.ListForService(state, service)
@@ -78,7 +78,7 @@ internal abstract record RestartDecision
     private static Restart ScheduleRestart(ServiceTask ended, RestartPolicy policy, DateTimeOffset now)
     {
         var count = CountConsecutiveRestarts(ended) + 1;
-        var delay = count == 1 && GetTimeInService(ended) >= ServedAWhile ? policy.Delay : policy.GetDelay(count);
+        var delay = count == 1 && GetTimeInService(ended) >= ImmediateRestartUptime ? policy.Delay : policy.GetDelay(count);
         return new Restart(delay == TimeSpan.Zero ? null : GetDueTime(ended.EndedAt ?? now, delay, now), count);
     }
 
@@ -116,7 +116,7 @@ internal abstract record RestartDecision
             : CountConsecutiveRestarts(ended) >= most;
     }
 
-    private static int CountConsecutiveRestarts(ServiceTask ended) => GetTimeInService(ended) >= ServedWell ? 0 : ended.RestartCount;
+    private static int CountConsecutiveRestarts(ServiceTask ended) => GetTimeInService(ended) >= BackoffResetUptime ? 0 : ended.RestartCount;
 
     private static TimeSpan GetTimeInService(ServiceTask ended) =>
         ended is { InServiceSince: { } since, EndedAt: { } end } ? end - since : TimeSpan.Zero;

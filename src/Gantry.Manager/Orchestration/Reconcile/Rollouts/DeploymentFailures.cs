@@ -23,7 +23,7 @@ internal sealed record DeploymentFailures(int Count, bool HasExcused, DateTimeOf
     /// <summary>Whether tasks have failed so often that the service fails its deployment.</summary>
     /// <param name="current">The tasks of the service's current revision.</param>
     public bool ExceedsLimit(List<ServiceTask> current) =>
-        Count >= StartupFailureJudge.FailuresAllowed || current.Exists(IsCrashLoop);
+        Count >= StartupFailureJudge.AllowedFailures || current.Exists(IsCrashLoop);
 
     /// <summary>Whether the task's slot is in a crash loop that has gone on during the deployment, without an excuse.</summary>
     public bool IsCrashLoop(ServiceTask task) =>
@@ -31,5 +31,5 @@ internal sealed record DeploymentFailures(int Count, bool HasExcused, DateTimeOf
 
     /// <summary>How long a task without a health check must run to count as done: longer after an earlier crash loop.</summary>
     public TimeSpan GetProofTime(ServiceTask task) =>
-        task.IsCrashLooping && !HasExcused ? RolloutReconciler.WatchedFor : TaskStabilityCheck.StableFor;
+        task.IsCrashLooping && !HasExcused ? RolloutReconciler.MonitorPeriod : TaskStabilityCheck.MinStableTime;
 }

@@ -16,10 +16,10 @@ internal static class DeploymentProgressRecorder
     /// Number of deployments kept per service, and for the stack as a whole: a service that is scaled often must not
     /// displace the history of deploys.
     /// </summary>
-    private const int DeploymentsKept = 20;
+    private const int MaxRetainedDeployments = 20;
 
     /// <summary>As long as its events are kept: names of short-lived stacks must not fill the store.</summary>
-    private static readonly TimeSpan KeptAfterStack = TimeSpan.FromDays(14);
+    private static readonly TimeSpan RemovedStackRetention = TimeSpan.FromDays(14);
 
     public static void Apply(ReconcileContext context, string stack)
     {
@@ -50,9 +50,9 @@ internal static class DeploymentProgressRecorder
 
     private static IEnumerable<Deployment> FindExpired(ReconcileContext context, string stack, List<Deployment> deployments)
     {
-        var pushedOut = deployments.GroupBy(d => d.Service).SelectMany(g => g.SkipLast(DeploymentsKept));
+        var pushedOut = deployments.GroupBy(d => d.Service).SelectMany(g => g.SkipLast(MaxRetainedDeployments));
         return context.Tx.State.FindStack(stack) is null
-            ? pushedOut.Union(deployments.Where(d => context.Now - d.FinishedAt > KeptAfterStack))
+            ? pushedOut.Union(deployments.Where(d => context.Now - d.FinishedAt > RemovedStackRetention))
             : pushedOut;
     }
 
@@ -190,7 +190,7 @@ internal static class DeploymentProgressRecorder
     {
         if (service.Spec.Ports.Count == 0 || service.WantedReplicas == 0 || context.Tx.State.GetTasks(service.Id).Where(t => t.IsInService).All(t => t.Observed.IsPublished))
             return true;
-        var heardAt = service.UpdatedAt + TaskStabilityCheck.StableFor;
+        var heardAt = service.UpdatedAt + TaskStabilityCheck.MinStableTime;
         if (heardAt > context.Now)
         {
             context.Schedule.Schedule(service.Stack, heardAt);

@@ -10,7 +10,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 /// </summary>
 internal static class EngineWarningCollector
 {
-    private const int MostNamed = 3;
+    private const int MaxNamesShown = 3;
 
     public static IReadOnlyList<string> Collect(Snapshot state, IEnumerable<Service> services, Deployment deployment) =>
     [
@@ -27,6 +27,6 @@ internal static class EngineWarningCollector
     private static string FormatNodeNames(IEnumerable<string> nodes)
     {
         var sorted = nodes.Order(StringComparer.Ordinal).ToList();
-        return string.Join(", ", sorted.Take(MostNamed)) + (sorted.Count > MostNamed ? ", …" : "");
+        return string.Join(", ", sorted.Take(MaxNamesShown)) + (sorted.Count > MaxNamesShown ? ", …" : "");
     }
 }

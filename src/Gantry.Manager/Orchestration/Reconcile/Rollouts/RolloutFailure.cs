@@ -75,7 +75,7 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
     /// </summary>
     public static bool HasEndedEarly(Service service, ServiceTask task) =>
         task is { HasCompleted: true, IsStopRequested: false } && service.Spec.Restart.Condition == RestartCondition.Any
-        && !(task.EndedAt - task.InServiceSince >= (service.UpdatePolicy.Monitor ?? RolloutReconciler.WatchedFor));
+        && !(task.EndedAt - task.InServiceSince >= (service.UpdatePolicy.Monitor ?? RolloutReconciler.MonitorPeriod));
 
     /// <summary>The update waits for a task that has not gone into service within the progress deadline.</summary>
     private static RolloutFailure? DetectStall(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, Rollout rollout)

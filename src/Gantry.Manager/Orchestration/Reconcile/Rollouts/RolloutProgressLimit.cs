@@ -10,7 +10,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 /// </summary>
 internal static class RolloutProgressLimit
 {
-    private const int All = 100;
+    private const int FullPercent = 100;
 
     /// <returns>The slots that may run the new revision by now; none while the update is paused.</returns>
     public static IReadOnlyList<SlotTasks> GetSlotsToReplace(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
@@ -32,7 +32,7 @@ internal static class RolloutProgressLimit
 
     /// <summary>How many of the slots run the new version at the present step of a canary: the first ones.</summary>
     public static int CountCanaries(Service service, Rollout rollout, int slots) =>
-        Math.Max(1, ((slots * service.Release.Steps[rollout.StepsDone].Percent) + All - 1) / All);
+        Math.Max(1, ((slots * service.Release.Steps[rollout.StepsDone].Percent) + FullPercent - 1) / FullPercent);
 
     /// <summary>Whether an old task may stop although its replacement works.</summary>
     public static bool CanStopOld(ReconcileContext context, Service service)
@@ -98,7 +98,7 @@ internal static class RolloutProgressLimit
     }
 
     private static bool IsReplaced(ReconcileContext context, Service service, SlotTasks slot) =>
-        slot.FindCurrent(service.Revision) is { } task && RolloutReconciler.IsStable(context, task, TaskStabilityCheck.StableFor);
+        slot.FindCurrent(service.Revision) is { } task && RolloutReconciler.IsStable(context, task, TaskStabilityCheck.MinStableTime);
 
     private static void Put(ReconcileContext context, Service service, Rollout rollout)
     {

@@ -14,7 +14,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 internal static class RolloutReconciler
 {
     /// <summary>After the last task was replaced, a failure within this time still ends the update, unless the file has a <c>monitor</c>.</summary>
-    public static readonly TimeSpan WatchedFor = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan MonitorPeriod = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Until a task of the new version has proved stable, at most one in this many slots is replaced. The first step is
@@ -112,7 +112,7 @@ internal static class RolloutReconciler
     }
 
     private static bool IsProven(ReconcileContext context, Service service, SlotTasks slot) =>
-        slot.FindCurrent(service.Revision) is { } task ? HasServed(context, task, service.UpdatePolicy.Monitor ?? WatchedFor) : slot.Newest is null or { IsOver: true };
+        slot.FindCurrent(service.Revision) is { } task ? HasServed(context, task, service.UpdatePolicy.Monitor ?? MonitorPeriod) : slot.Newest is null or { IsOver: true };
 
     private static void Advance(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
     {
@@ -170,11 +170,11 @@ internal static class RolloutReconciler
     /// until then as many as keep the update within <see cref="UnprovenOneIn"/>.
     /// </returns>
     private static int CountTrustedSlots(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, int atATime) =>
-        slots.Any(s => s.FindCurrent(service.Revision)?.GetStableTime(TaskStabilityCheck.StableFor) <= context.Now) ? slots.Count : (slots.Count / UnprovenOneIn) - atATime;
+        slots.Any(s => s.FindCurrent(service.Revision)?.GetStableTime(TaskStabilityCheck.MinStableTime) <= context.Now) ? slots.Count : (slots.Count / UnprovenOneIn) - atATime;
 
     /// <summary>Whether the next slot need not wait for this new task. Trust counts only where the old one has stopped already.</summary>
     private static bool IsSettled(ReconcileContext context, Service service, ServiceTask next, bool isTrusted) =>
-        IsStable(context, next, TaskStabilityCheck.StableFor) || (isTrusted && next.IsInService && !StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
+        IsStable(context, next, TaskStabilityCheck.MinStableTime) || (isTrusted && next.IsInService && !StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
 
     // A new task that ended beside the old one is followed by another as any task: after its back-off, and as often as the file allows.
     private static void Begin(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old)
@@ -193,7 +193,7 @@ internal static class RolloutReconciler
     {
         if (!StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next))
             return next.State >= TaskState.Ready && mayStart;
-        return IsStable(context, next, TaskStabilityCheck.StableFor) && IsReachable(context, service, next) && RolloutProgressLimit.CanStopOld(context, service);
+        return IsStable(context, next, TaskStabilityCheck.MinStableTime) && IsReachable(context, service, next) && RolloutProgressLimit.CanStopOld(context, service);
     }
 
     /// <summary>
@@ -204,7 +204,7 @@ internal static class RolloutReconciler
     {
         if (task.Observed.IsPublished || context.IsPlan || !service.PublishedPorts.Any() || task.HasEnded)
             return true;
-        return HasServed(context, task, TaskStabilityCheck.PublishedWithin);
+        return HasServed(context, task, TaskStabilityCheck.PublishTimeout);
     }
 
     private static bool HasServed(ReconcileContext context, ServiceTask task, TimeSpan time)

@@ -17,10 +17,10 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
     /// A deployment counts as failed when this many tasks of one revision failed before they were in service; failed
     /// tasks are still replaced. An update fails with the first.
     /// </summary>
-    public const int FailuresAllowed = 3;
+    public const int AllowedFailures = 3;
 
     /// <summary>Names and routes reach every node within this time after a task went into service.</summary>
-    private static readonly TimeSpan Propagation = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PropagationDelay = TimeSpan.FromSeconds(1);
 
     private Verdict? _verdict;
 
@@ -35,8 +35,8 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
     }
 
     private static bool HasStartedTooEarly(ServiceTask task, DateTimeOffset? upAt) =>
-        (task.NotBefore ?? task.CreatedAt) < upAt + Propagation
-        && (task.InServiceSince is null || task.EndedAt <= upAt + TaskStabilityCheck.StableFor);
+        (task.NotBefore ?? task.CreatedAt) < upAt + PropagationDelay
+        && (task.InServiceSince is null || task.EndedAt <= upAt + TaskStabilityCheck.MinStableTime);
 
     private Verdict Decide()
     {
@@ -88,7 +88,7 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
     {
         var tasks = state.GetTasks(other.Id).Where(t => t.Revision == other.Revision && t.CreatedAt >= since).ToList();
         var failures = tasks.Count(t => t.HasFailed && !HasStartedTooEarly(t, lastUpAt));
-        return failures < (other.Rollout is null ? FailuresAllowed : 1)
+        return failures < (other.Rollout is null ? AllowedFailures : 1)
             && !tasks.Exists(t => t.WantsNode && t.Observed.Message != TaskStatusMessages.NoNodeYet)
             && RestartDecision.FindFinalFailure(state, other, context.Now) is null
             && (!other.Spec.Mode.IsGlobal || context.NodesFor(other).Count > 0);

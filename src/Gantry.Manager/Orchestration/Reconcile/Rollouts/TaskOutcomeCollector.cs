@@ -9,20 +9,20 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 internal static class TaskOutcomeCollector
 {
     /// <summary>With 4 KB of output each, and the outcomes, a record stays below half of the 1.5 MiB that etcd takes in one request.</summary>
-    private const int MostFailures = 100;
+    private const int MaxFailures = 100;
 
     /// <summary>
     /// Called in each round: a slot is refilled after a failure, and the records of its earlier tasks are removed.
     /// </summary>
     public static IReadOnlyList<TaskFailure> CollectFailures(Snapshot state, IEnumerable<Service> services, Deployment deployment)
     {
-        if (deployment.Failures.Count >= MostFailures)
+        if (deployment.Failures.Count >= MaxFailures)
             return deployment.Failures;
         var known = deployment.Failures.Select(f => f.TaskId).ToHashSet();
         var failed = services.SelectMany(s => state.GetTasks(s.Id).Where(t => t.HasFailed || RolloutFailure.HasEndedEarly(s, t)))
             .Where(t => t.CreatedAt >= deployment.CreatedAt && !known.Contains(t.Id))
             .OrderBy(t => t.CreatedAt).ThenBy(t => t.Id)
-            .Take(MostFailures - known.Count)
+            .Take(MaxFailures - known.Count)
             .Select(t => new TaskFailure(t.Id, t.Name, GetNodeName(state, t), GetFailurePhase(t.Observed), t.Observed.Reason)
             {
                 ExitCode = t.Observed.ExitCode,
@@ -46,7 +46,7 @@ internal static class TaskOutcomeCollector
             .Select(t => new TaskOutcome(
                 t.Id, t.Name, GetNodeName(state, t), failed.Contains(t.Id) ? TaskState.Failed.ToDisplayString() : t.StateWord,
                 t.InServiceSince - t.CreatedAt is { } took ? Math.Round(took.TotalSeconds, 1) : null));
-        return deployment with { Failures = failures, Tasks = [.. removed.Concat(present).Take(Deployment.MostTasks)] };
+        return deployment with { Failures = failures, Tasks = [.. removed.Concat(present).Take(Deployment.MaxTasks)] };
     }
 
     private static string? GetNodeName(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id)?.Name : null;

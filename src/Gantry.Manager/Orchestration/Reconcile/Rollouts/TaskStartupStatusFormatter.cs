@@ -9,7 +9,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 internal static class TaskStartupStatusFormatter
 {
     /// <summary>Most tasks are running by then, and a deployment that goes well needs no message.</summary>
-    private static readonly TimeSpan UsualStart = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan TypicalStartupTime = TimeSpan.FromSeconds(5);
 
     /// <returns>
     /// User-facing text. The text is stored whenever it changes, so it stays the same until the task's state does. Null
@@ -23,9 +23,9 @@ internal static class TaskStartupStatusFormatter
         if (starting is not { NodeId: { } id } || context.Tx.State.Find(id) is not { } node)
             return null;
         var placed = starting.NotBefore is { } due && due > starting.CreatedAt ? due : starting.CreatedAt;
-        if (placed + UsualStart > context.Now)
+        if (placed + TypicalStartupTime > context.Now)
         {
-            context.Schedule.Schedule(service.Stack, placed + UsualStart);
+            context.Schedule.Schedule(service.Stack, placed + TypicalStartupTime);
             return null;
         }
 

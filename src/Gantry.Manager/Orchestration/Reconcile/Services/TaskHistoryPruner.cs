@@ -9,8 +9,8 @@ internal static class TaskHistoryPruner
 {
     private const int RecordsPerSlot = 5;
     private const int ContainersPerSlot = 2;
-    private const int RevisionsKept = 10;
-    private static readonly TimeSpan RecordsKeptFor = TimeSpan.FromHours(24);
+    private const int MaxRetainedRevisions = 10;
+    private static readonly TimeSpan RecordRetention = TimeSpan.FromHours(24);
 
     public static void Apply(ReconcileContext context, Service service)
     {
@@ -31,7 +31,7 @@ internal static class TaskHistoryPruner
         foreach (var task in slot.Tasks.Where(t => t.HasEnded).Reverse().ToList())
         {
             age++;
-            var isOld = task.EndedAt is { } ended && context.Now - ended > RecordsKeptFor;
+            var isOld = task.EndedAt is { } ended && context.Now - ended > RecordRetention;
             if (service.IsRemoved || age > ContainersPerSlot || isOld)
                 context.SetDesired(task, DesiredTaskState.Remove);
             if (task.Observed.IsContainerGone && (service.IsRemoved || ((age > RecordsPerSlot || isOld) && !IsNeededForRestartDecision(context, service, slot, task))))
@@ -56,10 +56,10 @@ internal static class TaskHistoryPruner
     public static void ForgetRevisions(ReconcileContext context, Service service)
     {
         var revisions = context.Tx.State.GetRevisions(service.Id).ToList();
-        if (revisions.Count <= RevisionsKept)
+        if (revisions.Count <= MaxRetainedRevisions)
             return;
         var used = context.Tx.State.GetTasks(service.Id).Select(t => t.Revision).Concat(context.Tx.State.GetRuns(service.Id).Select(r => r.Revision)).Append(service.Revision).ToHashSet();
-        foreach (var revision in revisions.SkipLast(RevisionsKept).Where(r => !used.Contains(r.Number)))
+        foreach (var revision in revisions.SkipLast(MaxRetainedRevisions).Where(r => !used.Contains(r.Number)))
             context.Tx.Remove(revision);
     }
 }

@@ -14,7 +14,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Stacks;
 /// <summary>Derives services, networks and volumes from a stack's newest revision. Idempotent.</summary>
 internal static class StackReconciler
 {
-    private const int RevisionsKept = 10;
+    private const int MaxRetainedRevisions = 10;
 
     /// <returns>Services that were changed: they must be reconciled next.</returns>
     public static IReadOnlyList<ServiceId> Apply(ReconcileContext context, string name)
@@ -40,7 +40,7 @@ internal static class StackReconciler
         if (context.Tx.IsFull)
             return touched;
         context.Tx.Put(stack with { AppliedRevision = stack.Revision });
-        foreach (var old in context.Tx.State.GetRevisions(name).SkipLast(RevisionsKept).ToList())
+        foreach (var old in context.Tx.State.GetRevisions(name).SkipLast(MaxRetainedRevisions).ToList())
             context.Tx.Remove(old);
         return touched;
     }

@@ -46,7 +46,7 @@ internal sealed class Constraint
 
         if (NodeProperty.TryParse(parts.Property) is not { } property)
         {
-            problem = $"constraint '{text}': unknown node property '{parts.Property}'. Use {NodeProperty.Known}.";
+            problem = $"constraint '{text}': unknown node property '{parts.Property}'. Use {NodeProperty.KnownProperties}.";
             return null;
         }
 

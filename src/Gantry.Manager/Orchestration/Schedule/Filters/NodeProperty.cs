@@ -5,7 +5,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// <summary>A node property for constraints and spreading; named as in Swarm, plus <c>node.name</c>.</summary>
 internal sealed class NodeProperty
 {
-    public const string Known =
+    public const string KnownProperties =
         "node.id, node.name, node.hostname, node.role, node.ip, node.platform.os, node.platform.arch, node.labels.<label>, engine.labels.<label>";
 
     private const string NodeLabels = "node.labels.";

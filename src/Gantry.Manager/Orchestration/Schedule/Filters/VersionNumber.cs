@@ -8,7 +8,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// </summary>
 internal sealed class VersionNumber : IComparable<VersionNumber>
 {
-    private const int MostParts = 8;
+    private const int MaxParts = 8;
 
     private readonly List<decimal> _parts;
     private readonly string _preRelease;
@@ -27,7 +27,7 @@ internal sealed class VersionNumber : IComparable<VersionNumber>
         var body = text.Trim().TrimStart('v', 'V').Split('+')[0];
         var dash = body.IndexOf('-', StringComparison.Ordinal);
         var numbers = (dash < 0 ? body : body[..dash]).Split('.');
-        if (numbers.Length > MostParts)
+        if (numbers.Length > MaxParts)
             return null;
 
         var parts = new List<decimal>(numbers.Length);

@@ -6,12 +6,12 @@ namespace Gantry.Manager.Orchestration.Schedule.Scoring;
 /// </summary>
 internal static class BinpackSortKey
 {
-    private const int MostFailures = (1 << 4) - 1;
-    private const int MostTasks = (1 << 20) - 1;
+    private const int MaxFailures = (1 << 4) - 1;
+    private const int MaxTasks = (1 << 20) - 1;
 
     public static ulong Compute(int shareAfter, int tasks, int failures, bool lacksImage) =>
-        ((ulong)(ReservedShare.Most - shareAfter) << 25)
-        | ((ulong)(MostTasks - Math.Clamp(tasks, 0, MostTasks)) << 5)
-        | ((ulong)Math.Min(failures, MostFailures) << 1)
+        ((ulong)(ReservedShare.MaxValue - shareAfter) << 25)
+        | ((ulong)(MaxTasks - Math.Clamp(tasks, 0, MaxTasks)) << 5)
+        | ((ulong)Math.Min(failures, MaxFailures) << 1)
         | (lacksImage ? 1UL : 0);
 }

@@ -15,7 +15,7 @@ internal readonly record struct MarginalPlacementCost(double Memory, double Cpu)
     private const double EasyTasks = 4.0;
 
     // Beyond this many tasks the power exceeds the range of a double.
-    private const int MostTasks = 4_000;
+    private const int MaxTasks = 4_000;
 
     // 2 to the power of 0.8.
     private const double CpuScale = 1.7411011265922482;
@@ -33,7 +33,7 @@ internal readonly record struct MarginalPlacementCost(double Memory, double Cpu)
         var usedMemory = usage.MemoryUsedBytes + load.Held.MemoryBytes - credit.MemoryBytes;
         var cpu = Math.Max(1, load.Capacity.CpuNanos);
         var cpuUsage = usage.CpuShare + ((double)load.CpuNanosPlaced / cpu);
-        var jobs = ComputeIncrease(Math.Min(tasks, MostTasks) / EasyTasks, 1 / EasyTasks);
+        var jobs = ComputeIncrease(Math.Min(tasks, MaxTasks) / EasyTasks, 1 / EasyTasks);
 
         return new MarginalPlacementCost(
             ComputeIncrease((double)usedMemory / memory, (double)need.MemoryBytes / memory) + jobs,

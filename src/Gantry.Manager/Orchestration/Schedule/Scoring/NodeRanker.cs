@@ -51,7 +51,7 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
 
     private int Compare(in CandidateNode left, ulong leftKey, in CandidateNode right, ulong rightKey)
     {
-        var compared = (leftKey & NodeSortKey.Troubled).CompareTo(rightKey & NodeSortKey.Troubled);
+        var compared = (leftKey & NodeSortKey.FailingNodeBit).CompareTo(rightKey & NodeSortKey.FailingNodeBit);
         if (compared != 0)
             return compared;
 
@@ -85,7 +85,7 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
             load.Node.Id,
             load.Node.Name,
             (slot.Only ?? slot.Preferred) == load.Node.Id,
-            candidate.Failures >= NodeSortKey.TroublingFailures,
+            candidate.Failures >= NodeSortKey.FailureThreshold,
             GetBranches(candidate),
             query.Preferences?[candidate.Index],
             candidate.ServiceTasks,

@@ -9,10 +9,10 @@ internal static class NodeSortKey
     /// A node on which this revision recently failed this often is ranked after all others (source: swarmkit scheduler,
     /// maxFailures 5 in monitorFailures 5 min).
     /// </summary>
-    public const int TroublingFailures = 5;
+    public const int FailureThreshold = 5;
 
     /// <summary>The bit set in the key of such a node; no strategy uses it.</summary>
-    public const ulong Troubled = 1UL << 63;
+    public const ulong FailingNodeBit = 1UL << 63;
 
     public static ulong Compute(in CandidateNode candidate)
     {
@@ -31,6 +31,6 @@ internal static class NodeSortKey
             SchedulingStrategy.Epvm => MarginalPlacementCost.Compute(load, query.Need, credit, tasks).ToKey(failures, lacksImage),
             _ => throw new ArgumentOutOfRangeException(nameof(candidate), query.Strategy, "No such scheduling strategy."),
         };
-        return failures >= TroublingFailures ? key | Troubled : key;
+        return failures >= FailureThreshold ? key | FailingNodeBit : key;
     }
 }

@@ -7,7 +7,7 @@ internal static class ReservedShare
     /// The maximum value, about twice the capacity: greater over-reservation, as after a machine was made smaller, is
     /// not distinguished.
     /// </summary>
-    public const int Most = (1 << 21) - 1;
+    public const int MaxValue = (1 << 21) - 1;
 
     public static int Compute(ResourceAmount held, ResourceAmount capacity) =>
         Math.Max(Compute(held.CpuNanos, capacity.CpuNanos), Compute(held.MemoryBytes, capacity.MemoryBytes));
@@ -16,6 +16,6 @@ internal static class ReservedShare
     {
         if (held <= 0)
             return 0;
-        return capacity <= 0 ? Most : (int)Math.Min(Most, held * 1_000_000.0 / capacity);
+        return capacity <= 0 ? MaxValue : (int)Math.Min(MaxValue, held * 1_000_000.0 / capacity);
     }
 }

@@ -6,14 +6,14 @@ namespace Gantry.Manager.Orchestration.Schedule.Scoring;
 /// </summary>
 internal static class SpreadSortKey
 {
-    private const int MostServiceTasks = (1 << 15) - 1;
-    private const int MostFailures = (1 << 4) - 1;
-    private const int MostTasks = (1 << 20) - 1;
+    private const int MaxServiceTasks = (1 << 15) - 1;
+    private const int MaxFailures = (1 << 4) - 1;
+    private const int MaxTasks = (1 << 20) - 1;
 
     public static ulong Compute(int serviceTasks, int failures, int share, int tasks, bool lacksImage) =>
-        ((ulong)Math.Clamp(serviceTasks, 0, MostServiceTasks) << 46)
-        | ((ulong)Math.Min(failures, MostFailures) << 42)
+        ((ulong)Math.Clamp(serviceTasks, 0, MaxServiceTasks) << 46)
+        | ((ulong)Math.Min(failures, MaxFailures) << 42)
         | ((ulong)share << 21)
-        | ((ulong)Math.Clamp(tasks, 0, MostTasks) << 1)
+        | ((ulong)Math.Clamp(tasks, 0, MaxTasks) << 1)
         | (lacksImage ? 1UL : 0);
 }

@@ -16,7 +16,7 @@ namespace Gantry.Tests.Manager.Features.Events;
 /// <summary>A server's store and keys, with events that are sealed, and that a test changes behind the server's back.</summary>
 internal sealed class EventRig : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TemporaryFolder _folder = new();
 
@@ -44,7 +44,7 @@ internal sealed class EventRig : IDisposable
         var sealing = new EventSealer(store, Key(), Time, NullLogger<EventSealer>.Instance).RunAsync(leadership.Token);
         await work(store);
         await leadership.CancelAsync();
-        await sealing.WaitAsync(Patience, TimeProvider.System, Ct);
+        await sealing.WaitAsync(WaitTimeout, TimeProvider.System, Ct);
     }
 
     /// <summary>What somebody with access to the file does while no server runs.</summary>
@@ -115,7 +115,7 @@ internal sealed class EventRig : IDisposable
         var key = database.ReadTexts($"SELECT max(key) FROM objects WHERE kind = {kind}").Single();
         var modified = database.ReadNumber($"SELECT modified FROM objects WHERE kind = {kind} AND key = '{key}'");
         var value = JsonWithoutDefaults.WriteBytes(change(JsonWithoutDefaults.Read<EventSeal>(Encoding.UTF8.GetBytes(database.ReadTexts($"SELECT value FROM objects WHERE kind = {kind} AND key = '{key}'").Single()))));
-        var name = SqliteRowKey.Create("", key, stackalloc byte[SqliteRowKey.MostBytes]);
+        var name = SqliteRowKey.Create("", key, stackalloc byte[SqliteRowKey.MaxBytes]);
         using var update = database.Prepare($"UPDATE objects SET checksum = ?1, value = ?2 WHERE kind = {kind} AND key = '{key}'");
         update.Bind(1, RowChecksum.Compute(kind, modified, name.Whole, value)).Bind(2, value).Run();
     });
@@ -124,7 +124,7 @@ internal sealed class EventRig : IDisposable
     public async Task AdvanceUntilAsync(Func<Task<bool>> isSo)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        patience.CancelAfter(Patience);
+        patience.CancelAfter(WaitTimeout);
         for (; !await isSo(); Time.Advance(TimeSpan.FromSeconds(5)))
         {
             patience.Token.ThrowIfCancellationRequested();

@@ -131,14 +131,14 @@ public sealed class EventSealerTests : IDisposable
     public async Task Events_expire_with_their_seals_and_nothing_seems_to_be_missing()
     {
         await _rig.HappenAsync("old");
-        _rig.Time.Advance(EventSealChain.EventsKeptFor / 2);
+        _rig.Time.Advance(EventSealChain.EventRetention / 2);
         await _rig.HappenAsync("newer");
-        _rig.Time.Advance(EventSealChain.EventsKeptFor / 2 + TimeSpan.FromMinutes(1));
+        _rig.Time.Advance(EventSealChain.EventRetention / 2 + TimeSpan.FromMinutes(1));
 
         await _rig.RunAsync(store => _rig.AdvanceUntilAsync(async () => await EventRig.EventsAsync(store) == "newer"));
         Assert.Empty((await _rig.VerifyAsync()).Problems);
 
-        _rig.Time.Advance(EventSealChain.EventsKeptFor);
+        _rig.Time.Advance(EventSealChain.EventRetention);
         await _rig.RunAsync(store => _rig.AdvanceUntilAsync(async () => await EventRig.EventsAsync(store) == ""));
 
         await _rig.HappenAsync("newest");
@@ -168,10 +168,10 @@ public sealed class EventSealerTests : IDisposable
     {
         var key = _rig.Key();
         var now = State.SampleObjects.Time;
-        var seals = Enumerable.Range(0, 5).Select(n => key.Sign(new EventSeal(n, n + 1, EventSealChain.EventsKept / 2, now, now, [], [], []))).ToList();
+        var seals = Enumerable.Range(0, 5).Select(n => key.Sign(new EventSeal(n, n + 1, EventSealChain.MaxRetainedEvents / 2, now, now, [], [], []))).ToList();
 
         Assert.Equal(3, EventSealChain.CountExpired(seals, now, key));
-        Assert.Equal(5, EventSealChain.CountExpired(seals, now + EventSealChain.EventsKeptFor + TimeSpan.FromSeconds(1), key));
+        Assert.Equal(5, EventSealChain.CountExpired(seals, now + EventSealChain.EventRetention + TimeSpan.FromSeconds(1), key));
 
         seals[4] = seals[4] with { Events = int.MaxValue, Newest = default };
         Assert.Equal(2, EventSealChain.CountExpired(seals, now, key));

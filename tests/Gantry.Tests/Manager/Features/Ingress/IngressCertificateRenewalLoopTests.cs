@@ -16,7 +16,7 @@ namespace Gantry.Tests.Manager.Features.Ingress;
 /// <summary>Tests certificate renewal with a failing ACME server.</summary>
 public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     private readonly TcpListener _acme = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _leadership = new();
@@ -106,7 +106,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     private async Task<StoredIngressCertificate> WhenAsync(string name)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        patience.CancelAfter(Patience);
+        patience.CancelAfter(WaitTimeout);
         while (true)
         {
             var state = _store.Current;

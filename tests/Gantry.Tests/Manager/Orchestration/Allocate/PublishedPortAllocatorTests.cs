@@ -31,10 +31,10 @@ public sealed class PublishedPortAllocatorTests
     public void Goes_round_until_every_port_is_given_once_and_then_says_so()
     {
         var taken = new List<PortClaim>();
-        for (var i = PublishedPortAllocator.First; i <= PublishedPortAllocator.Last; i++)
+        for (var i = PublishedPortAllocator.FirstDynamicPort; i <= PublishedPortAllocator.LastDynamicPort; i++)
             taken.Add(new("shop_web", new PublishedPort(80, Chosen(PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), taken)))));
 
-        Assert.Equal(PublishedPortAllocator.Last - PublishedPortAllocator.First + 1, taken.Select(claim => claim.Port.Published).Distinct().Count());
+        Assert.Equal(PublishedPortAllocator.LastDynamicPort - PublishedPortAllocator.FirstDynamicPort + 1, taken.Select(claim => claim.Port.Published).Distinct().Count());
         var exhausted = Assert.IsType<PortAllocation.Exhausted>(PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), taken));
         Assert.Matches("80/tcp .*'shop_web'.* 30000-32767", exhausted.Reason);
         Wording.Check(exhausted.Reason);

@@ -13,7 +13,7 @@ namespace Gantry.Tests.Manager.Orchestration.Planning;
 /// <summary>Nodes that were drained come back empty, and the cluster is rebalanced until nothing gains any more.</summary>
 public sealed class RebalancePlanTests
 {
-    private const int MostPlans = 60;
+    private const int MaxPlans = 60;
     private const int SeedOfTwoMoves = 9;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -30,7 +30,7 @@ public sealed class RebalancePlanTests
         var plans = 0;
         for (; Plan(cluster.Store.Current).Moves is { Count: > 0 } moves; plans++)
         {
-            Assert.True(plans < MostPlans, $"Seed {seed} goes on for ever: {string.Join("; ", moves.Select(m => $"{m.Task.Name} {m.From.Name} -> {m.To.Name}: {m.Why}"))}");
+            Assert.True(plans < MaxPlans, $"Seed {seed} goes on for ever: {string.Join("; ", moves.Select(m => $"{m.Task.Name} {m.From.Name} -> {m.To.Name}: {m.Why}"))}");
             Assert.All(moves.CountBy(m => m.Task.ServiceId), of => Assert.Equal(1, of.Value));
             await cluster.Store.UpdateAsync(tx => RebalanceTasksOperation.Apply(tx, new RebalanceRequest(), default, new Actor("ann"), ConvergedCluster.Now), Ct);
             await cluster.SettleAsync(Ct);

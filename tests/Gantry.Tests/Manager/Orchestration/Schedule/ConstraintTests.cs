@@ -66,8 +66,8 @@ public sealed class ConstraintTests
     [InlineData("node.labels.zone ==", "a value is missing after ==.")]
     [InlineData("node.labels.zone in eu", "'in' must be followed by a list in parentheses, for example 'in (eu, us)'.")]
     [InlineData("node.labels.zone in ()", "'in' must be followed by a list in parentheses, for example 'in (eu, us)'.")]
-    [InlineData("node.lables.zone == eu", "unknown node property 'node.lables.zone'. Use " + NodeProperty.Known + ".")]
-    [InlineData("node.labels. == eu", "unknown node property 'node.labels.'. Use " + NodeProperty.Known + ".")]
+    [InlineData("node.lables.zone == eu", "unknown node property 'node.lables.zone'. Use " + NodeProperty.KnownProperties + ".")]
+    [InlineData("node.labels. == eu", "unknown node property 'node.labels.'. Use " + NodeProperty.KnownProperties + ".")]
     [InlineData("node.labels.cores > many", "'many' is not a number or version.")]
     public void A_mistake_is_told_with_its_remedy(string text, string problem)
     {
